@@ -67,6 +67,8 @@ enum status problem_status(const struct client *client, const struct request *re
 
     if (request_changes(request) && (client->in_doubt || reply->delivered))
         return STATUS_UNKNOWN;
+    if (error == ERROR_UNFINISHED_CHANGE)
+        return STATUS_CONFLICT;
     return status_of_http(error < ERROR_COUNT ? error_entry(error)->status : reply->status);
 }
 

@@ -20,13 +20,13 @@ enum status unfinished_read(struct unfinished *change, struct call *call, const 
     target_path(&target, "/v1/znodes", path[0] != '\0' ? path : "/");
     buffer_text(&target, "?view=unfinished");
     const struct request request = {.method = "GET", .target = target_text(&target)};
-    *change =
-        (struct unfinished){.call = call, .possible = client_send(&call->client, &request, &reply)};
-    // While a node does not know the view, its cluster has an earlier format too.
-    bool fails = !change->possible && problem_error(&reply) != ERROR_UPGRADE_UNFINISHED &&
-                 problem_error(&reply) != ERROR_BAD_QUERY;
+    // A cluster has no marks while one of its nodes does not know the view.
+    bool fails =
+        !client_send(&call->client, &request, &reply) && problem_error(&reply) != ERROR_BAD_QUERY;
     enum status status = fails ? call_fail(call, &request, &reply) : STATUS_DONE;
-    change->found = json_read(reply.body.data, reply.body.length);
+    *change =
+        (struct unfinished){.call = call, .found = json_read(reply.body.data, reply.body.length)};
+    change->possible = json_flag(change->found, "marks");
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;
@@ -40,6 +40,25 @@ static struct json_object *make_op(const char *name, const char *path, int64_t m
     json_add_text(op, "path", path);
     json_add_number(op, "mzxid", mzxid);
     return op;
+}
+
+static struct json_object *make_mark(const struct unfinished *change, const char *path,
+                                     int64_t mzxid)
+{
+    struct json_object *op = make_op("mark_unfinished", path, mzxid);
+
+    json_add_text(op, "name", change->name);
+    return op;
+}
+
+// Ends the mark of an earlier change. It is renewed first, because that change lasted until now.
+static void add_ending(struct unfinished *change, const char *path, int64_t mzxid)
+{
+    struct json_object *end = make_op("mark_finished", path, 0);
+
+    json_object_object_del(end, "mzxid");
+    json_object_array_add(change->ending, make_mark(change, path, mzxid));
+    json_object_array_add(change->ending, end);
 }
 
 // ---- Marks of earlier changes -------------------------------------------------------------------
@@ -77,8 +96,7 @@ static enum status judge(struct unfinished *change, struct json_object *mark,
         change->czxid = json_number(mark, "czxid");
         change->mzxid = json_number(mark, "mzxid");
     } else if (finishes) {
-        json_object_array_add(change->ending,
-                              make_op("mark_finished", path, json_number(mark, "mzxid")));
+        add_ending(change, path, json_number(mark, "mzxid"));
     } else if (is_inside || is_within(change->top, path)) {
         tell_of(mark, "programs do not get that subtree");
     }
@@ -101,6 +119,25 @@ enum status unfinished_plan(struct unfinished *change, const char *top, const ch
     return status;
 }
 
+enum status unfinished_check_moment(const struct unfinished *change, int64_t zxid)
+{
+    struct json_object *marks = json_member(change->found, "finished");
+
+    for (size_t i = 0; i < json_length(marks); i++) {
+        struct json_object *mark = json_object_array_get_idx(marks, i);
+        const char *path = json_text(mark, "path");
+        int64_t first = json_number(mark, "czxid"), last = json_number(mark, "mzxid");
+        if (is_within(path, change->top) && first <= zxid && zxid < last)
+            return complain(STATUS_NO,
+                            "at zxid %" PRId64
+                            ", %s had only a part of a change of several "
+                            "transactions. Go back to before it with --to %" PRId64
+                            ", or to its end with --to %" PRId64,
+                            zxid, brief(path).text, first - 1, last);
+    }
+    return STATUS_DONE;
+}
+
 // ---- The mark of this change --------------------------------------------------------------------
 
 void unfinished_encode(struct unfinished *change, struct buffer *ops, const char *before)
@@ -112,10 +149,8 @@ void unfinished_encode(struct unfinished *change, struct buffer *ops, const char
     change->marking = true;
     if (!change->possible)
         return;
-    struct json_object *op = make_op("mark_unfinished", change->top, change->mzxid);
-    json_add_text(op, "name", change->name);
     buffer_text(ops, before);
-    json_append(ops, op, "");
+    json_append(ops, make_mark(change, change->top, change->mzxid), "");
 }
 
 void unfinished_sent(struct unfinished *change, const struct reply *reply)
@@ -155,7 +190,9 @@ enum status unfinished_end(struct unfinished *change, enum status status)
     struct json_object *ops = change->ending;
     struct buffer body = {0};
 
-    if (change->mzxid != 0)
+    if (change->mzxid != 0 && !change->marking)
+        add_ending(change, change->top, change->mzxid);
+    else if (change->mzxid != 0)
         json_object_array_add(ops, make_op("mark_finished", change->top, change->mzxid));
     for (size_t i = 0; i < json_length(ops) && status == STATUS_DONE; i++) {
         buffer_text(&body, i == 0 ? "{\"ops\":[" : ",");

@@ -25,6 +25,8 @@ enum status unfinished_read(struct unfinished *change, struct call *call, const 
 // refuses the change if one of them is at its top.
 enum status unfinished_plan(struct unfinished *change, const char *top, const char *name,
                             int64_t replaces_after);
+// Refuses to take the top back to this zxid, if it had a part of a finished change then.
+enum status unfinished_check_moment(const struct unfinished *change, int64_t zxid);
 
 // Appends `before` and the last operation for one of several transactions. If the cluster has no
 // marks, it says so instead.

@@ -643,8 +643,8 @@ enum error tree_remove(struct tree *tree, struct spot *parent, const struct spot
         error = stems_drop(tree->transaction, parent->node.id, name, name_length);
     if (error == ERROR_OK)
         error = due_remove(tree->transaction, &spot->node);
-    if (error == ERROR_OK)
-        error = unfinished_end(tree->transaction, path, length, stamp->zxid);
+    if (error == ERROR_OK && tree->position->format >= FORMAT_21)
+        error = unfinished_forget(tree->transaction, path, length, stamp->zxid);
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_CORRUPT : error;
     tree->position->node_count--;

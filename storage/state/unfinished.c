@@ -5,28 +5,28 @@
 #include "storage/command/path.h"
 #include "storage/state/unfinished_rows.h"
 
-enum {
-    ROW_MARK = 'm',
-    STEM_MAX = TABLE_KEY_MAX - 16, // bytes of a key before the hash
-};
+enum { STEM_MAX = TABLE_KEY_MAX - 16 }; // bytes of a key before the hash
 
-static const struct bytes last_end_key = {.data = &(const char){ROW_MARK}, .length = 1};
+static const uint8_t letters[] = {[MARK_OPEN] = 'm', [MARK_FINISHED] = 'e'};
+static const struct bytes last_end_key = {.data = &letters[MARK_OPEN], .length = 1};
 
 // Builds the beginning that the keys of all marks at and below the path share.
-static struct bytes stem_of(uint8_t key[TABLE_KEY_MAX], const char *path, size_t length)
+static struct bytes stem_of(uint8_t key[TABLE_KEY_MAX], enum mark_state state, const char *path,
+                            size_t length)
 {
     size_t used = 1 + (length < STEM_MAX ? length : STEM_MAX - 1);
 
-    key[0] = ROW_MARK;
+    key[0] = letters[state];
     memcpy(key + 1, path, used - 1);
     if (length > 1 && used < STEM_MAX)
         key[used++] = '/';
     return (struct bytes){.data = key, .length = used};
 }
 
-static struct bytes key_of(uint8_t key[TABLE_KEY_MAX], const char *path, size_t length)
+static struct bytes key_of(uint8_t key[TABLE_KEY_MAX], enum mark_state state, const char *path,
+                           size_t length)
 {
-    struct bytes stem = stem_of(key, path, length);
+    struct bytes stem = stem_of(key, state, path, length);
 
     if (stem.length < STEM_MAX)
         return stem;
@@ -55,21 +55,29 @@ static enum error decode(struct bytes value, struct unfinished *mark)
 
 // ---- Reading ------------------------------------------------------------------------------------
 
-enum error unfinished_get(struct transaction *transaction, const char *path, size_t length,
-                          struct unfinished *mark)
+static enum error get(struct transaction *transaction, enum mark_state state, const char *path,
+                      size_t length, struct unfinished *mark)
 {
     uint8_t key[TABLE_KEY_MAX];
     struct bytes value;
-    enum error error = table_get(transaction, TABLE_ACCESS, key_of(key, path, length), &value);
+    enum error error =
+        table_get(transaction, TABLE_ACCESS, key_of(key, state, path, length), &value);
 
     return error != ERROR_OK ? error : decode(value, mark);
 }
 
-static enum error search_within(struct transaction *transaction, const char *path, size_t length,
-                                unfinished_visit visit, void *context)
+enum error unfinished_get(struct transaction *transaction, const char *path, size_t length,
+                          struct unfinished *mark)
+{
+    return get(transaction, MARK_OPEN, path, length, mark);
+}
+
+static enum error search_within(struct transaction *transaction, enum mark_state state,
+                                const char *path, size_t length, unfinished_visit visit,
+                                void *context)
 {
     uint8_t key[TABLE_KEY_MAX];
-    const struct bytes stem = stem_of(key, path, length);
+    const struct bytes stem = stem_of(key, state, path, length);
     struct unfinished mark;
     struct row row;
 
@@ -86,18 +94,18 @@ static enum error search_within(struct transaction *transaction, const char *pat
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-enum error unfinished_search(struct transaction *transaction, const char *path, size_t length,
-                             unfinished_visit visit, void *context)
+enum error unfinished_search(struct transaction *transaction, enum mark_state state,
+                             const char *path, size_t length, unfinished_visit visit, void *context)
 {
     struct unfinished mark;
 
     for (size_t above = length; above > 1;) {
         above = path_parent_length(path, above);
-        enum error error = unfinished_get(transaction, path, above, &mark);
+        enum error error = get(transaction, state, path, above, &mark);
         if (error != ERROR_MISSING && (error != ERROR_OK || !visit(context, &mark)))
             return error;
     }
-    return search_within(transaction, path, length, visit, context);
+    return search_within(transaction, state, path, length, visit, context);
 }
 
 enum error unfinished_last_end(struct transaction *transaction, uint64_t *zxid)
@@ -111,30 +119,46 @@ enum error unfinished_last_end(struct transaction *transaction, uint64_t *zxid)
 
 // ---- Writing ------------------------------------------------------------------------------------
 
-enum error unfinished_set(struct transaction *transaction, const struct op *op, uint64_t zxid)
+// The mark may point into the tables, because the row is built before the write.
+static enum error put(struct transaction *transaction, enum mark_state state,
+                      const struct unfinished *mark)
 {
-    struct unfinished before = {.czxid = zxid};
     uint8_t key[TABLE_KEY_MAX];
     struct buffer value = {0};
 
-    enum error error = unfinished_get(transaction, op->path, op->path_length, &before);
-    if (error != ERROR_OK && error != ERROR_MISSING)
-        return error;
-    buffer_u64(&value, before.czxid);
-    buffer_u64(&value, zxid);
-    buffer_string(&value, op->path, op->path_length);
-    buffer_string(&value, op->data, op->data_length);
-    error = table_put(transaction, TABLE_ACCESS, key_of(key, op->path, op->path_length),
-                      (struct bytes){.data = value.data, .length = value.length});
+    buffer_u64(&value, mark->czxid);
+    buffer_u64(&value, mark->mzxid);
+    buffer_string(&value, mark->path, mark->path_length);
+    buffer_string(&value, mark->name, mark->name_length);
+    enum error error =
+        table_put(transaction, TABLE_ACCESS, key_of(key, state, mark->path, mark->path_length),
+                  (struct bytes){.data = value.data, .length = value.length});
     buffer_deinit(&value);
     return error;
 }
 
-enum error unfinished_end(struct transaction *transaction, const char *path, size_t length,
-                          uint64_t zxid)
+enum error unfinished_set(struct transaction *transaction, const struct op *op, uint64_t zxid)
+{
+    struct unfinished before = {.czxid = zxid};
+
+    enum error error = unfinished_get(transaction, op->path, op->path_length, &before);
+    if (error != ERROR_OK && error != ERROR_MISSING)
+        return error;
+    return put(transaction, MARK_OPEN,
+               &(struct unfinished){.path = op->path,
+                                    .path_length = op->path_length,
+                                    .czxid = before.czxid,
+                                    .mzxid = zxid,
+                                    .name = (const char *)op->data,
+                                    .name_length = op->data_length});
+}
+
+static enum error end_open(struct transaction *transaction, const char *path, size_t length,
+                           uint64_t zxid)
 {
     uint8_t key[TABLE_KEY_MAX], value[8];
-    enum error error = table_remove(transaction, TABLE_ACCESS, key_of(key, path, length));
+    enum error error =
+        table_remove(transaction, TABLE_ACCESS, key_of(key, MARK_OPEN, path, length));
 
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_OK : error;
@@ -143,11 +167,34 @@ enum error unfinished_end(struct transaction *transaction, const char *path, siz
                      (struct bytes){.data = value, .length = sizeof value});
 }
 
+enum error unfinished_finish(struct transaction *transaction, const char *path, size_t length,
+                             uint64_t zxid)
+{
+    struct unfinished mark;
+
+    enum error error = unfinished_get(transaction, path, length, &mark);
+    if (error != ERROR_OK)
+        return error == ERROR_MISSING ? ERROR_OK : error;
+    error = put(transaction, MARK_FINISHED, &mark);
+    return error != ERROR_OK ? error : end_open(transaction, path, length, zxid);
+}
+
+enum error unfinished_forget(struct transaction *transaction, const char *path, size_t length,
+                             uint64_t zxid)
+{
+    uint8_t key[TABLE_KEY_MAX];
+    enum error error =
+        table_remove(transaction, TABLE_ACCESS, key_of(key, MARK_FINISHED, path, length));
+
+    return error != ERROR_OK && error != ERROR_MISSING ? error
+                                                       : end_open(transaction, path, length, zxid);
+}
+
 // ---- Checkpoints --------------------------------------------------------------------------------
 
 bool unfinished_row_is(struct bytes key)
 {
-    return begins(key, last_end_key);
+    return key.length > 0 && memchr(letters, *(const uint8_t *)key.data, sizeof letters) != NULL;
 }
 
 bool unfinished_row_plausible(struct bytes key, struct bytes value)
@@ -155,11 +202,12 @@ bool unfinished_row_plausible(struct bytes key, struct bytes value)
     uint8_t bytes[TABLE_KEY_MAX];
     struct unfinished mark;
 
+    enum mark_state state = begins(key, last_end_key) ? MARK_OPEN : MARK_FINISHED;
     if (key.length == last_end_key.length)
-        return value.length == 8;
+        return state == MARK_OPEN && value.length == 8;
     if (decode(value, &mark) != ERROR_OK ||
         path_validate(mark.path, mark.path_length, FORMAT_21, NULL) != ERROR_OK)
         return false;
-    struct bytes expected = key_of(bytes, mark.path, mark.path_length);
+    struct bytes expected = key_of(bytes, state, mark.path, mark.path_length);
     return key.length == expected.length && begins(key, expected);
 }

@@ -2,11 +2,15 @@
 // The mark of a change that takes several transactions, from format 21 on. While a subtree has one,
 // nobody gets an object that may hold a part of the change. The mark is no znode, because a stray
 // child stops programs such as Kafka. It ends with MARK_FINISHED, or when its znode is deleted.
+//
+// A znode also keeps its last finished mark, so that no undo ends inside that change.
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+enum mark_state { MARK_OPEN, MARK_FINISHED };
 
 // The texts are borrowed, and not NUL-terminated.
 struct unfinished {

@@ -5,10 +5,10 @@
 #include "storage/state/unfinished_rows.h"
 #include "storage/view/view_internal.h"
 
-enum error view_unfinished(struct view *view, const char *path, size_t length,
-                           unfinished_visit visit, void *context)
+enum error view_marks(struct view *view, enum mark_state state, const char *path, size_t length,
+                      unfinished_visit visit, void *context)
 {
-    return unfinished_search(&view->transaction, path, length, visit, context);
+    return unfinished_search(&view->transaction, state, path, length, visit, context);
 }
 
 static bool take_first(void *context, const struct unfinished *mark)
@@ -21,7 +21,7 @@ enum error view_first_unfinished(struct view *view, const char *path, size_t len
                                  struct unfinished *mark)
 {
     *mark = (struct unfinished){0};
-    enum error error = view_unfinished(view, path, length, take_first, mark);
+    enum error error = view_marks(view, MARK_OPEN, path, length, take_first, mark);
 
     return error == ERROR_OK && mark->path == NULL ? ERROR_MISSING : error;
 }

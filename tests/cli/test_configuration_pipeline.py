@@ -33,8 +33,9 @@ class Shop:
         use_marks(node, self.site.root)
         expect(self.site.root.put('/shop/secrets/db/password', 's3cret', parents=True), 201)
         expect(self.site.root.put('/status'), 201)
-        for user, *levels in re.findall(r'^\| (\w+) \| `(\w+)` \| (?:`(\w+)` )?\|$', GUIDE, re.M):
-            self.site.user(user, {path: level for path, level in zip(('/shop/settings', '/status/shop'), levels) if level})
+        heading, _, *rows = [[cell.strip(' `') for cell in line.split('|')[1:-1]] for line in re.findall(r'^\|.*', GUIDE, re.M)]
+        for user, *levels in rows:
+            self.site.user(user, {path: level for path, level in zip(heading[1:], levels) if level})
             (home / user).write_text(self.site.shown[-1])
 
     def start(self, user, script, directory, **more):
@@ -92,6 +93,11 @@ def test_the_pipeline_learns_what_the_agents_did(shop):
     expect(shop.site.root.request('PUT', '/v1/quotas/shop/settings', b'{"max_bytes":4200}'), 201)
     printed, status = shop.deploy(settings(5434, 'off'))
     assert status == 1 and '1000 changes made' in printed and 'quota' in printed, printed
+    shop.expect_everywhere(settings(5432))
+
+    assert shop.run('pipeline', 'curlew import prod.json /shop/settings', settings(5434, 'off'))[1] != 0  # as if it was cancelled
+    printed, status = shop.deploy(settings('54e'))
+    assert status == 1 and 'refused' in printed, printed
     shop.expect_everywhere(settings(5432))
 
     for number in range(AGENTS):

@@ -75,7 +75,7 @@ def test_readers_get_the_old_values_or_the_new_ones(shop):
 def test_the_same_import_finishes_a_failed_one(shop):
     assert f'curlew undo --to {shop.good + 1} /shop' in shop.fail_halfway().stderr
     ended = shop.curlew.run('get', '--object', '/shop')
-    assert ended.stdout == b'' and '`curlew import - /shop` is unfinished' in ended.stderr
+    assert (ended.returncode, ended.stdout) == (2, b'') and '`curlew import - /shop` is unfinished' in ended.stderr
     shop.curlew('import', '--dry-run', '-', '/shop', stdin=lines(b'long'))
     assert shop.values() is None
     shop.curlew('import', '-', '/shop', stdin=lines(b'long'))
@@ -122,10 +122,21 @@ def test_a_change_stops_when_another_has_taken_over(shop, subcommand):
     assert ended.returncode == 2 and shop.values() is None and shop.api.data(f'/shop/{COUNT - 1}') == b'new', ended
 
 
-def test_an_undo_of_only_the_last_part_is_refused(shop):
+def test_no_undo_ends_inside_an_import(shop):
     shop.curlew('import', '-', '/shop', stdin=lines(b'new'))
-    ended = shop.curlew.run('undo', '--yes', '/shop')
-    assert ended.returncode == 1 and 'use --to' in ended.stderr and shop.values() == {'new'}
+    for words in ['/shop'], ['--to', shop.good + 1, '/']:
+        ended = shop.curlew.run('undo', '--yes', *words)
+        assert ended.returncode == 1 and f'--to {shop.good},' in ended.stderr and shop.values() == {'new'}
+    shop.curlew('put', '/shop/0001', 'later')
+    shop.curlew('undo', '--yes', '--to', shop.good + 2, '/shop')
+    assert shop.values() == {'new'}
+
+
+def test_no_undo_returns_to_a_failed_import_that_another_has_replaced(shop):
+    shop.fail_halfway()
+    half = shop.api.get('/shop').zxid
+    shop.curlew('import', '--delete', '--yes', '-', '/shop', stdin=lines(b'old'))
+    assert shop.curlew.run('undo', '--yes', '--to', half, '/shop').returncode == 1 and shop.values() == {'old'}
 
 
 def test_an_undo_can_delete_and_restore_its_top(shop):
@@ -153,3 +164,5 @@ def test_an_earlier_format_has_no_marks_and_the_import_says_so(curlew, top):
     assert 'format 21' not in curlew.run('import', '-', f'{top}/one', stdin=lines(b'v', 999)).stderr
     ended = curlew.run('import', '-', f'{top}/two', stdin=lines(b'v', 2500))
     assert ended.returncode == 0 and ended.stderr.count('format 21') == 1
+    ended = curlew.run('undo', '--yes', f'{top}/two')
+    assert ended.returncode == 1 and 'use --to' in ended.stderr

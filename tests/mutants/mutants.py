@@ -223,7 +223,7 @@ MUTANTS = [
     ('partial_delete_ignores_access_lists', 'storage/state/operations/deletion.c', E,
      'error = may_empty(step, &spot->node)', 'error = ERROR_OK'),
     ('partial_delete_marks_too_early', 'storage/state/operations/deletion.c', E, 'format >= FORMAT_21', 'format >= FORMAT_20'),
-    ('mark_outlives_its_znode', 'storage/state/tree.c', E, 'unfinished_end(tree->transaction, path, length, stamp->zxid)', 'ERROR_OK'),
+    ('mark_outlives_its_znode', 'storage/state/tree.c', E, 'unfinished_forget(tree->transaction, path, length, stamp->zxid)', 'ERROR_OK'),
     ('reaped_before_its_time', 'storage/state/due.c', E, 'node->due_us <= log_time_us', 'true'),
     ('long_name_before_the_switch', 'storage/state/operations/operations.c', S,
      'return path_validate(result->path, result->path_length, step->tree->position->format, NULL);',

@@ -38,6 +38,7 @@ def test_no_object_may_hold_half_of_a_change(api):
     assert 'another change' in expect(api.multi(mark('/half/app', mzxid=0)), 412).json['detail']
     expect(api.multi(finish('/half/app', mzxid=began)), 200)
     assert expect(api.get('/half/app', view='object'), 200).json == {'db': {'host': 'v'}, 'port': 'v'}
+    assert api.get('/half', view='unfinished').json['finished'] == [{'path': '/half/app', 'name': 'sync', 'czxid': began, 'mzxid': began}]
 
 
 def test_an_object_that_the_node_has_kept_is_refused_too(api):
@@ -85,7 +86,7 @@ def test_a_change_needs_a_short_name(api, name):
 def test_a_mark_needs_format_21(start):
     api = Client(start().port)
     expect(api.multi(put('/a'), mark('/a')), 409, 'upgrade-unfinished')
-    expect(api.get('/', view='unfinished'), 409, 'upgrade-unfinished')
+    assert expect(api.get('/', view='unfinished'), 200).json == {'path': '/', 'zxid': 0, 'marks': False, 'unfinished': [], 'finished': []}
     expect(api.get('/a'), 404)
 
 

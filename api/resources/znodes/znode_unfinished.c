@@ -80,26 +80,33 @@ static bool write_mark(void *context, const struct unfinished *mark)
     return ++listing->visited < LISTED_MAX;
 }
 
+static enum error write_marks(struct listing *listing, const char *name, enum mark_state state)
+{
+    const struct request *request = listing->request;
+
+    listing->visited = 0;
+    json_key(&listing->json, name);
+    json_open(&listing->json, '[');
+    enum error error = view_marks(listing->view, state, request_path(request), request->path_length,
+                                  write_mark, listing);
+    json_close(&listing->json, ']');
+    return error;
+}
+
 void znode_unfinished_list(struct request *request, struct view *view)
 {
-    struct problem problem = {0};
-
-    if (view_position(view)->format < FORMAT_21) {
-        problem_set(&problem, ERROR_UPGRADE_UNFINISHED,
-                    "changes are marked as unfinished from format 21 on; see `curlew upgrade`");
-        reply_problem(request, &problem);
-        return;
-    }
     struct listing listing = {.request = request, .view = view, .json = reply_json(request, 200)};
-    json_open(&listing.json, '{');
-    json_member_text(&listing.json, "path", request_path(request), request->path_length);
-    json_key(&listing.json, "unfinished");
-    json_open(&listing.json, '[');
-    problem.error =
-        view_unfinished(view, request_path(request), request->path_length, write_mark, &listing);
-    json_close(&listing.json, ']');
-    json_close(&listing.json, '}');
-    json_end(&listing.json);
+    struct json_writer *json = &listing.json;
+
+    json_open(json, '{');
+    json_member_text(json, "path", request_path(request), request->path_length);
+    json_member_number(json, "zxid", view_position(view)->zxid);
+    json_member_boolean(json, "marks", view_position(view)->format >= FORMAT_21);
+    struct problem problem = {.error = write_marks(&listing, "unfinished", MARK_OPEN)};
+    if (problem.error == ERROR_OK)
+        problem.error = write_marks(&listing, "finished", MARK_FINISHED);
+    json_close(json, '}');
+    json_end(json);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
 }

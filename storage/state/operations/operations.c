@@ -453,7 +453,7 @@ static enum error mark(struct step *step)
     if (error != ERROR_OK)
         return error;
     return op->type == OP_MARK_FINISHED
-               ? unfinished_end(transaction, op->path, op->path_length, step->stamp->zxid)
+               ? unfinished_finish(transaction, op->path, op->path_length, step->stamp->zxid)
                : unfinished_set(transaction, op, step->stamp->zxid);
 }
 

@@ -738,7 +738,7 @@ static void compare_znode(const struct tenant_model *model, struct view *view, s
     if (exists != expected->exists)
         DIFFERS(model, "%s %s", path, exists ? "exists" : "does not exist");
     struct unfinished mark = {.path_length = strlen(path)};
-    if (view_unfinished(view, path, strlen(path), find_mark, &mark) != ERROR_OK ||
+    if (view_marks(view, MARK_OPEN, path, strlen(path), find_mark, &mark) != ERROR_OK ||
         mark.czxid != (exists ? expected->marked : 0) ||
         (exists && mark.mzxid != expected->remarked))
         DIFFERS(model, "%s has the wrong mark of an unfinished change", path);

@@ -35,17 +35,23 @@ static bool add_name(void *names, const struct unfinished *mark)
     return true;
 }
 
-static void expect_marks(struct fixture *fixture, const char *path, const char *expected)
+static void expect_in(struct fixture *fixture, enum mark_state state, const char *path,
+                      const char *expected)
 {
     struct buffer names = {0};
     struct view *view;
 
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    assert_int_equal(view_unfinished(view, path, strlen(path), add_name, &names), ERROR_OK);
+    assert_int_equal(view_marks(view, state, path, strlen(path), add_name, &names), ERROR_OK);
     view_close(view);
     buffer_u8(&names, 0);
     assert_string_equal((const char *)names.data, expected);
     buffer_deinit(&names);
+}
+
+static void expect_marks(struct fixture *fixture, const char *path, const char *expected)
+{
+    expect_in(fixture, MARK_OPEN, path, expected);
 }
 
 static void a_mark_is_found_at_above_and_below_its_path(void **context)
@@ -82,7 +88,10 @@ static void long_paths_have_their_own_marks_also_in_a_checkpoint(void **context)
         expect_marks(loaded, top, "[1]");
         expect_marks(loaded, one, "[1]");
         expect_marks(loaded, two, "");
+        expect_in(loaded, MARK_FINISHED, top, "[2]");
         fixture_teardown(&loaded);
+        assert_int_equal(run(fixture, op_delete(two, -1)), ERROR_OK);
+        expect_in(fixture, MARK_FINISHED, top, "");
         free(top);
         free(one);
         free(two);
