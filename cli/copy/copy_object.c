@@ -14,6 +14,7 @@
 #include "base/utf8.h"
 #include "cli/text/source.h"
 #include "storage/command/path.h"
+#include "storage/state/lock_entries.h"
 
 #define USE_INPUT "use `curlew import - PATH <FILE`"
 
@@ -179,6 +180,24 @@ static bool take_value(struct reading *reading, struct item *item)
 
 // ---- Znodes -------------------------------------------------------------------------------------
 
+// Recognises the names that Curlew, Curator and kazoo give to entries. As a persistent znode, an
+// entry would hold its lock for ever.
+static bool is_entry(const char *name)
+{
+    static const char *const marks[] = {"__lock__", "__rlock__", "-lock-",   "-latch-",
+                                        "-lease-",  READER_MARK, WRITER_MARK};
+    size_t length = strlen(name);
+
+    if (length <= 10 || strspn(name + length - 10, "0123456789") != 10)
+        return false;
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        size_t size = strlen(marks[i]);
+        if (length >= size + 10 && memcmp(name + length - 10 - size, marks[i], size) == 0)
+            return true;
+    }
+    return strstr(name, SLOT_MARK) == name || strstr(name, MEMBER_MARK) == name;
+}
+
 static bool check_path(struct reading *reading, const char *path, const char *name, unsigned level)
 {
     const char *reason = NULL;
@@ -190,6 +209,11 @@ static bool check_path(struct reading *reading, const char *path, const char *na
     if (path_validate(path, length, FORMAT_NEWEST, &reason) != ERROR_OK)
         return refuse(reading, "has the name \"%s\", which cannot be a znode: %s. Rename it",
                       brief(name).text, reason);
+    if (is_entry(name))
+        return refuse(reading,
+                      "has \"%s\", an entry of a lock or group. Remove it, or make the file with "
+                      "`curlew get --object --persistent`",
+                      brief(name).text);
     if (level > LEVELS_MAX)
         return refuse(reading, "is more than %d levels deep. Nest fewer objects", LEVELS_MAX);
     reading->path_bytes += length;

@@ -175,7 +175,7 @@ def test_members_of_a_group_are_neither_deleted_nor_set(curlew, api, top, saved)
     both = settings(curlew, top)
     assert both['a'] == '1' and list(both['web'].values()) == ['me']
     ended = curlew.run('import', saved(json.dumps(both | {'a': '2'})), top)
-    assert ended.returncode == 2 and 'is ephemeral' in ended.stderr and settings(curlew, top) == both
+    assert ended.returncode == 74 and 'an entry of a lock or group' in ended.stderr and settings(curlew, top) == both
 
 
 def test_a_pipe_is_a_file(curlew, top):
@@ -191,3 +191,15 @@ def test_a_pipe_is_a_file(curlew, top):
 def test_a_dash_refuses_an_object_and_says_what_to_write(curlew, top, text):
     ended = curlew.run('import', '-', top, stdin=text.encode())
     assert ended.returncode == 74 and 'For one object of settings, ' in ended.stderr
+
+
+@pytest.mark.parametrize('route', ['locks{}?ttl=1h', 'locks{}?ttl=1h&shared', 'locks{}?ttl=1h&slots=2', 'groups{}?ttl=1h'])
+def test_an_entry_never_becomes_a_setting(curlew, api, top, tmp_path, route):
+    curlew('put', f'{top}/id-0000000001', 'v')
+    assert api.request('POST', '/v1/' + route.format(f'{top}/queue'), b'me').status == 200
+    (tmp_path / 'all.json').write_text(curlew('get', '--object', top))
+    ended = curlew.run('import', tmp_path / 'all.json', f'{top}-copy')
+    assert ended.returncode == 74 and '--persistent' in ended.stderr
+    (tmp_path / 'settings.json').write_text(curlew('get', '--object', '--persistent', top))
+    curlew('import', tmp_path / 'settings.json', f'{top}-copy')
+    assert curlew('get', '--object', f'{top}-copy') == '{"id-0000000001":"v"}\n'
