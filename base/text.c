@@ -2,6 +2,7 @@
 // text_distance keeps only one row of the usual Levenshtein table.
 #include "base/text.h"
 
+#include <stdio.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -133,4 +134,26 @@ size_t text_distance(const char *a, const char *b)
         }
     }
     return row[b_length];
+}
+
+struct shell_word text_shell_word(const char *text, size_t length)
+{
+    struct shell_word word = {0};
+    bool quoted = false;
+    size_t used = 0, at = 0;
+
+    for (size_t i = 0; i < length; i++)
+        quoted |= isascii(text[i]) && !isalnum(text[i]) && strchr("/-_.:,@=+%", text[i]) == NULL;
+    if (quoted)
+        word.text[used++] = '\'';
+    for (; at < length && used + sizeof "'\\''...'" < sizeof word.text; at++) {
+        if (text[at] == '\'') {
+            memcpy(word.text + used, "'\\'", sizeof "'\\'");
+            used += strlen("'\\'");
+        }
+        word.text[used++] = text[at];
+    }
+    snprintf(word.text + used, sizeof word.text - used, "%s%s", at < length ? "..." : "",
+             quoted ? "'" : "");
+    return word;
 }

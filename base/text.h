@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Helpers for typed input: amounts with a unit, durations, and misspelt names.
+// Helpers for typed input: amounts with a unit, durations, misspelt names, and shell words.
 #pragma once
 
 #include <stdbool.h>
@@ -22,3 +22,10 @@ bool text_amount(const char *text, const struct text_unit *units, uint64_t *amou
 const char *text_duration(const char *text, int64_t *ms);
 // Returns the Levenshtein distance between the first 64 bytes of two names.
 size_t text_distance(const char *a, const char *b);
+
+// A text as one word of a command that a message suggests: in quotes if a shell needs them. A text
+// that does not fit ends in "...".
+struct shell_word {
+    char text[160];
+};
+struct shell_word text_shell_word(const char *text, size_t length);

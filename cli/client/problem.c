@@ -102,7 +102,7 @@ void problem_report_undo(struct client *client, int64_t first_zxid, const char *
         notify("this took several transactions; %s --to %" PRId64 " %s",
                possible ? "to undo all: curlew undo"
                         : "to see if it can be undone: curlew undo --dry-run",
-               first_zxid - 1, brief(top).text);
+               first_zxid - 1, shell_word(top).text);
     reply_deinit(&reply);
 }
 

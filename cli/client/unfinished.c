@@ -71,7 +71,7 @@ static bool is_within(const char *path, const char *top)
 static void tell_of(struct json_object *mark, const char *consequence)
 {
     const char *name = json_text(mark, "name");
-    const struct brief path = brief(json_text(mark, "path"));
+    const struct shell_word path = shell_word(json_text(mark, "path"));
 
     notify(
         "`%s%s` is unfinished, so %s. If it has stopped, run it again, or go back with `curlew "
@@ -80,17 +80,27 @@ static void tell_of(struct json_object *mark, const char *consequence)
         json_number(mark, "czxid") - 1, path.text);
 }
 
+// Returns whether the mark is from an earlier run of this change.
+static bool is_own(const struct unfinished *change, struct json_object *mark)
+{
+    const char *tag = strrchr(json_text(mark, "name"), '#');
+
+    return strcmp(json_text(mark, "path"), change->top) == 0 && tag != NULL &&
+           strcmp(tag, strrchr(change->name, '#')) == 0;
+}
+
 static enum status judge(struct unfinished *change, struct json_object *mark,
                          int64_t replaces_after)
 {
     const char *path = json_text(mark, "path");
     bool is_inside = is_within(path, change->top), is_top = strcmp(path, change->top) == 0;
-    bool finishes = is_inside && (strcmp(json_text(mark, "name"), change->name) == 0 ||
-                                  json_number(mark, "czxid") > replaces_after);
+    bool finishes =
+        is_own(change, mark) || (is_inside && json_number(mark, "czxid") > replaces_after);
 
     if (!finishes && is_top) {
         tell_of(mark, "nothing was changed");
-        return STATUS_CONFLICT;
+        return complain(STATUS_CONFLICT,
+                        "an import with other znodes can replace it only with --delete");
     }
     if (is_top) {
         change->czxid = json_number(mark, "czxid");
@@ -103,15 +113,16 @@ static enum status judge(struct unfinished *change, struct json_object *mark,
     return STATUS_DONE;
 }
 
-enum status unfinished_plan(struct unfinished *change, const char *top, const char *name,
-                            int64_t replaces_after)
+enum status unfinished_plan(struct unfinished *change, const char *top, const char *command,
+                            uint64_t identity, int64_t replaces_after)
 {
     struct json_object *marks = json_member(change->found, "unfinished");
+    size_t length = strnlen(command, CHANGE_NAME_MAX - strlen(" #") - 16);
     enum status status = STATUS_DONE;
 
-    change->name = memory_format("%.*s", CHANGE_NAME_MAX, name);
-    for (size_t length = strlen(change->name); !utf8_valid(change->name, length);)
-        change->name[--length] = '\0';
+    while (!utf8_valid(command, length))
+        length--;
+    change->name = memory_format("%.*s #%016" PRIx64, (int)length, command, identity);
     change->top = top[0] != '\0' ? top : "/";
     change->ending = json_object_new_array();
     for (size_t i = 0; i < json_length(marks) && status == STATUS_DONE; i++)
@@ -138,6 +149,46 @@ enum status unfinished_check_moment(const struct unfinished *change, int64_t zxi
     return STATUS_DONE;
 }
 
+bool unfinished_is_superseded(const struct unfinished *change, const char *top, int64_t zxid)
+{
+    struct json_object *open = json_member(change->found, "unfinished");
+    struct json_object *marks = json_member(change->found, "finished");
+
+    for (size_t i = 0; i < json_length(open); i++) {
+        if (strcmp(json_text(json_object_array_get_idx(open, i), "path"), top) == 0)
+            return false;
+    }
+    for (size_t i = 0; i < json_length(marks); i++) {
+        struct json_object *mark = json_object_array_get_idx(marks, i);
+        if (is_within(top, json_text(mark, "path")) && json_number(mark, "mzxid") > zxid)
+            return true;
+    }
+    return false;
+}
+
+enum status unfinished_check_whole(const struct unfinished *before, const char *path)
+{
+    struct unfinished after;
+
+    enum status status = unfinished_read(&after, before->call, path);
+    struct json_object *open = json_member(after.found, "unfinished");
+    struct json_object *finished = json_member(after.found, "finished");
+    if (status == STATUS_DONE && json_length(open) > 0) {
+        tell_of(json_object_array_get_idx(open, 0), "nothing was copied");
+        status = STATUS_CONFLICT;
+    }
+    for (size_t i = 0; i < json_length(finished) && status == STATUS_DONE; i++) {
+        if (json_number(json_object_array_get_idx(finished, i), "mzxid") >
+            json_number(before->found, "zxid"))
+            status =
+                complain(STATUS_CONFLICT,
+                         "a change of several transactions has ended meanwhile, so nothing was "
+                         "copied; run the command again");
+    }
+    unfinished_deinit(&after);
+    return status;
+}
+
 // ---- The mark of this change --------------------------------------------------------------------
 
 void unfinished_encode(struct unfinished *change, struct buffer *ops, const char *before)
@@ -157,6 +208,7 @@ void unfinished_sent(struct unfinished *change, const struct reply *reply)
 {
     if (!change->possible || !change->marking)
         return;
+    change->has_marked = true;
     change->mzxid = strtoll(reply->zxid, NULL, 10);
     change->czxid = change->czxid != 0 ? change->czxid : change->mzxid;
 }
@@ -200,11 +252,11 @@ enum status unfinished_end(struct unfinished *change, enum status status)
     }
     if (body.length > 0)
         status = send_ops(change, &body);
-    if (status != STATUS_DONE && change->mzxid != 0)
+    if (status != STATUS_DONE && change->has_marked)
         notify(
             "programs do not get %s until this change is finished, or you go back with `curlew "
             "undo --to %" PRId64 " %s`",
-            brief(change->top).text, change->czxid - 1, brief(change->top).text);
+            brief(change->top).text, change->czxid - 1, shell_word(change->top).text);
     return status;
 }
 

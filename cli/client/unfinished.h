@@ -16,15 +16,22 @@ struct unfinished {
     struct json_object *ending; // the operations that end the marks below the top
     int64_t czxid, mzxid;       // of the mark at the top; 0: there is none
     bool marking;               // unfinished_encode has been called
+    bool has_marked;            // and a transaction has succeeded since then
 };
 
 // Reads the marks at, above and below a path. Call it before you read what is to be changed.
 enum status unfinished_read(struct unfinished *change, struct call *call, const char *path);
-// Decides which of these marks the change finishes: one with the same `name`, which is its command
-// line, and all in its subtree that began after the zxid `replaces_after`. Reports the others, and
-// refuses the change if one of them is at its top.
-enum status unfinished_plan(struct unfinished *change, const char *top, const char *name,
-                            int64_t replaces_after);
+// Decides which of these marks the change finishes: one at its top with the same `identity`, and
+// all in its subtree that began after the zxid `replaces_after`. Reports the others, and refuses
+// the change if one of them is at its top. The change's own mark is named after `command`, with the
+// identity as a comment.
+enum status unfinished_plan(struct unfinished *change, const char *top, const char *command,
+                            uint64_t identity, int64_t replaces_after);
+
+// Returns whether `top` has no open mark, and a change at or above it was finished after this zxid.
+bool unfinished_is_superseded(const struct unfinished *change, const char *top, int64_t zxid);
+// Refuses what was read of the path since `before` was, if that may hold a part of a change.
+enum status unfinished_check_whole(const struct unfinished *before, const char *path);
 // Refuses to take the top back to this zxid, if it had a part of a finished change then.
 enum status unfinished_check_moment(const struct unfinished *change, int64_t zxid);
 

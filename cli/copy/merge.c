@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/memory.h"
 #include "cli/copy/acl.h"
 #include "cli/copy/openings.h"
@@ -422,15 +423,22 @@ static enum status carry_out(struct merge *merge)
     return check_result(merge);
 }
 
-// With --delete, an import leaves nothing of an earlier change.
+// An import leaves nothing of an earlier one that sets the same znodes, whatever their values and
+// the name of the source. With --delete, it leaves nothing of any earlier change.
 static enum status plan_marks(struct merge *merge)
 {
-    char *name = memory_format("curlew import %s%s %s", merge->deletes ? "--delete " : "",
-                               merge->call->operands.at[0], merge_path(merge, ""));
-    enum status status =
-        unfinished_plan(&merge->change, merge->top, name, merge->deletes ? 0 : INT64_MAX);
+    char *command = memory_format("curlew import %s%s %s", merge->deletes ? "--delete " : "",
+                                  shell_word(merge->call->operands.at[0]).text,
+                                  shell_word(merge_path(merge, "")).text);
+    uint64_t identity = merge->deletes;
 
-    free(name);
+    for (size_t i = 0; i < merge->wanted.count; i++) {
+        const struct item *item = &merge->wanted.items[i];
+        identity = hash64(item->path, strlen(item->path), identity + item->valued);
+    }
+    enum status status = unfinished_plan(&merge->change, merge->top, command, identity,
+                                         merge->deletes ? 0 : INT64_MAX);
+    free(command);
     return status;
 }
 

@@ -18,11 +18,25 @@ static bool is_lasting(const struct item *item)
     return !item->live;
 }
 
+// An import of the copy would pass half of an unfinished change on to programs.
+static enum status load_whole(struct call *call, const char *top, struct copy *copy)
+{
+    struct unfinished before;
+
+    enum status status = unfinished_read(&before, call, top);
+    if (status == STATUS_DONE)
+        status = copy_load(call, top, copy);
+    if (status == STATUS_DONE && before.possible)
+        status = unfinished_check_whole(&before, top);
+    unfinished_deinit(&before);
+    return status;
+}
+
 // For an export to ZooKeeper, an unreadable znode is an error, because ZooKeeper cannot mark it as
 // left out.
 static enum status load(const struct merge *merge, struct copy *copy)
 {
-    enum status status = copy_load(merge->call, merge->source_top, copy);
+    enum status status = load_whole(merge->call, merge->source_top, copy);
     bool swapped = merge->call->operands.at[1][0] == '/' &&
                    (merge->source[0] != '/' || access(merge->source, F_OK) == 0);
 

@@ -212,12 +212,12 @@ static void explain_finish(const struct undo *undo, const struct undo_file *file
 {
     if (file->name != NULL)
         notify("%s, finish it with `curlew undo --to %" PRId64 "%s %s`", when, undo->at,
-               undo_until_option(undo->until).text, brief(undo->path).text);
+               undo_until_option(undo->until).text, shell_word(undo->path).text);
     else
         notify("%s, its temporary plan cannot finish it, and `curlew undo --to %" PRId64
                "%s %s` works only while the history goes back that far. To keep such plans, set "
                "XDG_STATE_HOME to a directory that you can write",
-               when, undo->at, undo_until_option(undo->until).text, brief(undo->top).text);
+               when, undo->at, undo_until_option(undo->until).text, shell_word(undo->top).text);
 }
 
 enum status undo_send(struct undo *undo, struct undo_file *file, bool resumed)

@@ -64,3 +64,8 @@ enum status complain_of_file(const char *name)
 
     return complain(STATUS_OUTPUT, "%s: %s", brief(name).text, reason);
 }
+
+struct shell_word shell_word(const char *path)
+{
+    return text_shell_word(path, strlen(path));
+}

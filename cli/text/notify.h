@@ -2,6 +2,8 @@
 // Messages on standard error, and the exit status.
 #pragma once
 
+#include "base/text.h"
+
 enum status {
     STATUS_DONE = 0,
     STATUS_NO = 1,       // not found, different, or unhealthy
@@ -24,5 +26,7 @@ struct brief {
     char text[160];
 };
 struct brief brief(const char *path);
+// A path as one word of a command that a message suggests.
+struct shell_word shell_word(const char *path);
 // Prints the file name and the text for errno. Returns STATUS_OUTPUT.
 enum status complain_of_file(const char *name);

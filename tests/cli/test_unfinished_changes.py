@@ -2,6 +2,7 @@
 """No program gets half of an import or an undo that takes several transactions."""
 import json
 import re
+import shlex
 
 import pytest
 from kazoo.client import KazooClient
@@ -75,7 +76,7 @@ def test_readers_get_the_old_values_or_the_new_ones(shop):
 def test_the_same_import_finishes_a_failed_one(shop):
     assert f'curlew undo --to {shop.good + 1} /shop' in shop.fail_halfway().stderr
     ended = shop.curlew.run('get', '--object', '/shop')
-    assert (ended.returncode, ended.stdout) == (2, b'') and '`curlew import - /shop` is unfinished' in ended.stderr
+    assert (ended.returncode, ended.stdout) == (2, b'') and re.search(r'`curlew import - /shop #\w+` is unfinished', ended.stderr)
     shop.curlew('import', '--dry-run', '-', '/shop', stdin=lines(b'long'))
     assert shop.values() is None
     shop.curlew('import', '-', '/shop', stdin=lines(b'long'))
@@ -95,6 +96,7 @@ def test_another_change_does_not_pass_the_half_on(shop, tmp_path):
     (tmp_path / 'fix/0000').write_text('fix')
     ended = shop.curlew.run('import', '--yes', tmp_path / 'fix', '/shop')
     assert ended.returncode == 2 and 'nothing was changed' in ended.stderr and shop.api.data('/shop/0000') == b'long'
+    assert shop.curlew.run('import', '-', '/shop', stdin=lines(b'few', 5)).returncode == 2
     shop.curlew('put', '/shop/0001', 'later')
     assert shop.curlew.run('undo', '--yes', '/shop').returncode == 2
     ended = shop.curlew.run('import', tmp_path / 'fix', '/')
@@ -137,6 +139,42 @@ def test_no_undo_returns_to_a_failed_import_that_another_has_replaced(shop):
     half = shop.api.get('/shop').zxid
     shop.curlew('import', '--delete', '--yes', '-', '/shop', stdin=lines(b'old'))
     assert shop.curlew.run('undo', '--yes', '--to', half, '/shop').returncode == 1 and shop.values() == {'old'}
+
+
+def test_no_export_copies_the_half(shop, tmp_path):
+    def write_meanwhile(request):
+        reply = request.ask()
+        if 'view=tree' in request.path:
+            shop.curlew('import', '-', '/shop', stdin=lines(b'long'))
+        request.forward(reply)
+
+    shop.fail_halfway()
+    for path, into in ('/', '-'), ('/shop', tmp_path / 'copy'):
+        ended = shop.curlew.run('export', path, into)
+        assert (ended.returncode, ended.stdout) == (2, b'') and 'is unfinished' in ended.stderr and not (tmp_path / 'copy').exists()
+    with meddler(shop.node, write_meanwhile) as url:
+        ended = shop.command(url).run('export', '/shop', '-')
+    assert (ended.returncode, ended.stdout) == (2, b'') and 'has ended meanwhile' in ended.stderr
+    assert '"old"' not in shop.curlew('export', '/shop', '-')
+
+
+def test_the_plan_of_an_undo_that_was_taken_back_is_not_resumed(shop):
+    shop.curlew('import', '-', '/shop', stdin=lines(b'n'))
+    short = shop.api.get('/shop').zxid
+    ended = shop.run_meddled(lambda: shop.values() or shop.limit(max_bytes=COUNT), 'undo', '--to', shop.good, '/shop')
+    assert ended.returncode != 0 and shop.values() is None
+    shop.curlew('undo', '--to', short, '/shop')
+    shop.limit(max_nodes=COUNT + 1)
+    shop.curlew('undo', '--to', shop.good, '/shop')
+    assert shop.values() == {'old'}
+
+
+def test_the_advice_can_be_pasted(shop):
+    path = "/it's $new"
+    expect(shop.api.multi({'op': 'create', 'path': path}, {'op': 'mark_unfinished', 'path': path, 'name': 'sync'}), 200)
+    for words in ['get', '--object', path], ['export', path, '-']:
+        advice = re.search('`curlew (undo .*?)`', shop.curlew.run(*words).stderr)[1]
+        assert shlex.split(advice) == ['undo', '--to', str(shop.good), path]
 
 
 def test_an_undo_can_delete_and_restore_its_top(shop):

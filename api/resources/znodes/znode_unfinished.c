@@ -3,16 +3,17 @@
 #include "api/resources/znodes/znode_unfinished.h"
 
 #include <inttypes.h>
-#include <sys/param.h>
 
 #include "api/access/visible.h"
 #include "api/reply.h"
+#include "base/text.h"
 #include "storage/view/unfinished.h"
 
-enum {
-    SHOWN_MAX = 80, // bytes of a path in a detail, which has it up to three times
-    LISTED_MAX = 100,
-};
+#define ADVICE                                                                                     \
+    "is unfinished. If it has stopped, run it again, or go back with `curlew undo --to %" PRIu64   \
+    " %s`"
+
+enum { LISTED_MAX = 100 };
 
 static bool is_hidden(const struct request *request, struct view *view,
                       const struct unfinished *mark)
@@ -24,18 +25,14 @@ static bool is_hidden(const struct request *request, struct view *view,
 
 static void explain(const struct unfinished *mark, struct problem *problem)
 {
-    int shown = (int)MIN(mark->path_length, SHOWN_MAX);
+    const struct shell_word top = text_shell_word(mark->path, mark->path_length);
 
     if (mark->name_length == 0)
-        problem_set(problem, ERROR_UNFINISHED_CHANGE,
-                    "the deletion of %.*s is unfinished. If it has stopped, run `curlew rm -r "
-                    "%.*s`, or go back with `curlew undo --to %" PRIu64 " %.*s`",
-                    shown, mark->path, shown, mark->path, mark->czxid - 1, shown, mark->path);
+        problem_set(problem, ERROR_UNFINISHED_CHANGE, "`curlew rm -r %s` " ADVICE, top.text,
+                    mark->czxid - 1, top.text);
     else
-        problem_set(problem, ERROR_UNFINISHED_CHANGE,
-                    "the change `%.*s` is unfinished. If it has stopped, run it again, or go back "
-                    "with `curlew undo --to %" PRIu64 " %.*s`",
-                    (int)mark->name_length, mark->name, mark->czxid - 1, shown, mark->path);
+        problem_set(problem, ERROR_UNFINISHED_CHANGE, "`%.*s` " ADVICE, (int)mark->name_length,
+                    mark->name, mark->czxid - 1, top.text);
     problem->path = mark->path;
     problem->path_length = mark->path_length;
 }
