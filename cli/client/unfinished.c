@@ -166,17 +166,27 @@ bool unfinished_is_superseded(const struct unfinished *change, const char *top, 
     return false;
 }
 
+static enum status refuse_open(const struct unfinished *change)
+{
+    struct json_object *open = json_member(change->found, "unfinished");
+
+    if (json_length(open) == 0)
+        return STATUS_DONE;
+    tell_of(json_object_array_get_idx(open, 0), "nothing was copied");
+    return STATUS_CONFLICT;
+}
+
+// A deletion leaves no finished mark, so the marks from before count too.
 enum status unfinished_check_whole(const struct unfinished *before, const char *path)
 {
-    struct unfinished after;
+    struct unfinished after = {0};
 
-    enum status status = unfinished_read(&after, before->call, path);
-    struct json_object *open = json_member(after.found, "unfinished");
+    enum status status = refuse_open(before);
+    if (status == STATUS_DONE)
+        status = unfinished_read(&after, before->call, path);
+    if (status == STATUS_DONE)
+        status = refuse_open(&after);
     struct json_object *finished = json_member(after.found, "finished");
-    if (status == STATUS_DONE && json_length(open) > 0) {
-        tell_of(json_object_array_get_idx(open, 0), "nothing was copied");
-        status = STATUS_CONFLICT;
-    }
     for (size_t i = 0; i < json_length(finished) && status == STATUS_DONE; i++) {
         if (json_number(json_object_array_get_idx(finished, i), "mzxid") >
             json_number(before->found, "zxid"))

@@ -145,13 +145,14 @@ def test_no_export_copies_the_half(shop, tmp_path):
     def write_meanwhile(request):
         reply = request.ask()
         if 'view=tree' in request.path:
-            shop.curlew('import', '-', '/shop', stdin=lines(b'long'))
+            shop.curlew('import', '-', '/shop', stdin=lines(b'new'))
         request.forward(reply)
 
     shop.fail_halfway()
     for path, into in ('/', '-'), ('/shop', tmp_path / 'copy'):
         ended = shop.curlew.run('export', path, into)
         assert (ended.returncode, ended.stdout) == (2, b'') and 'is unfinished' in ended.stderr and not (tmp_path / 'copy').exists()
+    shop.curlew('import', '-', '/shop', stdin=lines(b'long'))
     with meddler(shop.node, write_meanwhile) as url:
         ended = shop.command(url).run('export', '/shop', '-')
     assert (ended.returncode, ended.stdout) == (2, b'') and 'has ended meanwhile' in ended.stderr
