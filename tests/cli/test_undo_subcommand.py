@@ -141,7 +141,8 @@ def test_an_import_in_several_transactions_prints_its_undo_command(curlew, top, 
         (tmp_path / f'in/{i}').write_text('x')
     curlew('put', top, 'before')
     shown = at_terminal(curlew.environ, 'import', tmp_path / 'in', top)[1]
-    assert 'one import or deletion' in curlew.run('undo', '--dry-run', top).stderr
+    refused = curlew.run('undo', '--dry-run', top)
+    assert refused.returncode == 1 and 'half of an import' in refused.stderr
     curlew(*shown.split('to undo all: curlew ')[1].splitlines()[0].split())
     assert (curlew('ls', top), curlew('get', top)) == ('', 'before')
 
