@@ -130,25 +130,6 @@ enum status unfinished_plan(struct unfinished *change, const char *top, const ch
     return status;
 }
 
-enum status unfinished_check_moment(const struct unfinished *change, int64_t zxid)
-{
-    struct json_object *marks = json_member(change->found, "finished");
-
-    for (size_t i = 0; i < json_length(marks); i++) {
-        struct json_object *mark = json_object_array_get_idx(marks, i);
-        const char *path = json_text(mark, "path");
-        int64_t first = json_number(mark, "czxid"), last = json_number(mark, "mzxid");
-        if (is_within(path, change->top) && first <= zxid && zxid < last)
-            return complain(STATUS_NO,
-                            "at zxid %" PRId64
-                            ", %s had only a part of a change of several "
-                            "transactions. Go back to before it with --to %" PRId64
-                            ", or to its end with --to %" PRId64,
-                            zxid, brief(path).text, first - 1, last);
-    }
-    return STATUS_DONE;
-}
-
 bool unfinished_is_superseded(const struct unfinished *change, const char *top, int64_t zxid)
 {
     struct json_object *open = json_member(change->found, "unfinished");

@@ -32,8 +32,6 @@ enum status unfinished_plan(struct unfinished *change, const char *top, const ch
 bool unfinished_is_superseded(const struct unfinished *change, const char *top, int64_t zxid);
 // Refuses what was read of the path since `before` was, if that may hold a part of a change.
 enum status unfinished_check_whole(const struct unfinished *before, const char *path);
-// Refuses to take the top back to this zxid, if it had a part of a finished change then.
-enum status unfinished_check_moment(const struct unfinished *change, int64_t zxid);
 
 // Appends `before` and the last operation for one of several transactions. If the cluster has no
 // marks, it says so instead.

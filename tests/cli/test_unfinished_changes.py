@@ -126,10 +126,10 @@ def test_a_change_stops_when_another_has_taken_over(shop, subcommand):
 
 def test_no_undo_ends_inside_an_import(shop):
     shop.curlew('import', '-', '/shop', stdin=lines(b'new'))
-    for words in ['/shop'], ['--to', shop.good + 1, '/']:
+    for words in ['/shop'], ['--to', shop.good + 1, '/'], ['--to', shop.good, '--until', shop.good + 1, '/shop']:
         ended = shop.curlew.run('undo', '--yes', *words)
-        assert ended.returncode == 1 and f'--to {shop.good},' in ended.stderr and shop.values() == {'new'}
-    shop.curlew('put', '/shop/0001', 'later')
+        assert ended.returncode == 2 and f'undo --to {shop.good} ' in ended.stderr and shop.values() == {'new'}
+    shop.curlew('undo', '--yes', '--to', shop.good + 1, f'/shop/{COUNT - 1}')
     shop.curlew('undo', '--yes', '--to', shop.good + 2, '/shop')
     assert shop.values() == {'new'}
 
@@ -138,7 +138,7 @@ def test_no_undo_returns_to_a_failed_import_that_another_has_replaced(shop):
     shop.fail_halfway()
     half = shop.api.get('/shop').zxid
     shop.curlew('import', '--delete', '--yes', '-', '/shop', stdin=lines(b'old'))
-    assert shop.curlew.run('undo', '--yes', '--to', half, '/shop').returncode == 1 and shop.values() == {'old'}
+    assert shop.curlew.run('undo', '--yes', '--to', half, '/shop').returncode == 2 and shop.values() == {'old'}
 
 
 def test_no_export_copies_the_half(shop, tmp_path):

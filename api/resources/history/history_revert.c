@@ -2,12 +2,16 @@
 // Undo: restores everything at and below a znode to an earlier state. A request writes one part of
 // a plan (history_plan.h) as one multi. That succeeds only if none of the znodes that it writes has
 // changed since it was read.
+#include <inttypes.h>
+
 #include "api/handlers.h"
 #include "api/reply.h"
 #include "api/resources/history/history_plan.h"
 #include "api/resources/revision.h"
 #include "api/result.h"
 #include "api/submit.h"
+#include "base/text.h"
+#include "storage/view/unfinished.h"
 
 // What the request keeps between its steps.
 struct undo {
@@ -87,6 +91,46 @@ static enum error check_extent(const struct plan *plan, struct problem *problem)
                        (int)(top->length < 300 ? top->length : 300), (const char *)top->data);
 }
 
+struct range {
+    const struct request *request;
+    uint64_t at, until;
+    struct problem *problem;
+};
+
+static bool is_inside(uint64_t zxid, const struct unfinished *mark)
+{
+    return mark->czxid <= zxid && zxid < mark->mzxid;
+}
+
+// An undo below the top of a change picks a part on purpose.
+static bool keeps_whole(void *context, const struct unfinished *mark)
+{
+    const struct range *range = context;
+
+    if (mark->path_length < range->request->path_length ||
+        (!is_inside(range->at, mark) && !is_inside(range->until, mark)))
+        return true;
+    problem_set(range->problem, ERROR_PRECONDITION_FAILED,
+                "zxids %" PRIu64 " to %" PRIu64
+                " are one change, and this would leave a part of it. "
+                "To undo all of it, run `curlew undo --to %" PRIu64 " %s`",
+                mark->czxid, mark->mzxid, mark->czxid - 1,
+                text_shell_word(request_path(range->request), range->request->path_length).text);
+    return false;
+}
+
+// No mark would keep programs from getting the half of a finished change.
+static enum error check_whole(const struct plan *plan, struct view *view, struct problem *problem)
+{
+    const struct request *request = plan->request;
+    struct range range = {request, plan->trail.at, (uint64_t)request->query.value[QUERY_UNTIL],
+                          problem};
+
+    enum error error = view_marks(view, MARK_FINISHED, request_path(request), request->path_length,
+                                  keeps_whole, &range);
+    return error != ERROR_OK ? error : problem->error;
+}
+
 // Replies with the plan, or encodes its part after the head `command`.
 static void use_plan(struct request *request, struct view *view, struct command *command)
 {
@@ -99,6 +143,8 @@ static void use_plan(struct request *request, struct view *view, struct command 
     problem.error = plan_make(&plan, request, view, &undo->cursor, !undo->submitted, &problem);
     if (problem.error == ERROR_OK)
         problem.error = check_extent(plan, &problem);
+    if (problem.error == ERROR_OK)
+        problem.error = check_whole(plan, view, &problem);
     if (problem.error != ERROR_OK) {
         reply_problem(request, &problem);
     } else if (query->value[QUERY_OPS]) {
