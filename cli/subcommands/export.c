@@ -23,6 +23,7 @@ static enum status load_whole(struct call *call, const char *top, struct copy *c
 {
     struct unfinished before;
 
+    progress_show("waiting for the node");
     enum status status = unfinished_read(&before, call, top);
     if (status == STATUS_DONE)
         status = copy_load(call, top, copy);
