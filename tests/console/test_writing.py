@@ -32,6 +32,7 @@ def test_undo_takes_back_one_member_and_only_once(api, top, look, form):
     undo(tab, top, 2)
     confirm(tab)
     assert api.data(top).decode() == text({'host': 'b', 'timeout': 1, 'retries': 3})
+    tab.wait(has('[aria-label$="changed, version 5"]'))  # its line moves the others
     undo(tab, top, 2)
     tab.wait(shows('Nothing to undo') + f' && !{YES}')
 
