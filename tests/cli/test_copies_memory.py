@@ -10,6 +10,7 @@ import pytest
 
 from harness.client import Client
 from harness.command import Curlew, warnings
+from harness.formats import use_marks
 from harness.pace import patience
 from harness.trees import write_files
 
@@ -24,8 +25,9 @@ def limited(curlew, most, *words, stdin=subprocess.DEVNULL):
 
 @pytest.mark.optimised
 @pytest.mark.parametrize('count', [2000, pytest.param(100000, marks=pytest.mark.long)])
-def test_memory_follows_the_number_of_files(curlew, api, top, tmp_path, count):
+def test_memory_follows_the_number_of_files(curlew, daemon, api, top, tmp_path, count):
     """The limit counts all that is allocated, so it is stricter than one on resident memory."""
+    use_marks(daemon)
     source = write_files(tmp_path / 'in', {f'{i // 1000}/k{i}': b'value' for i in range(count)})
     keys = [{'key': f'{i // 1000}/k{i}', 'flags': 0, 'value': 'dmFsdWU='} for i in range(count)]
     write_files(tmp_path, {'consul': json.dumps(keys).encode()})
