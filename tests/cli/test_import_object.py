@@ -178,6 +178,11 @@ def test_members_of_a_group_are_neither_deleted_nor_set(curlew, api, top, saved)
     assert ended.returncode == 74 and 'an entry of a lock or group' in ended.stderr and settings(curlew, top) == both
 
 
+def test_only_an_object_can_be_persistent(curlew):
+    ended = curlew.run('get', '--persistent', '/')
+    assert ended.returncode == 64 and 'needs --object' in ended.stderr
+
+
 def test_a_pipe_is_a_file(curlew, top):
     curlew('import', '/dev/stdin', top, stdin=b'{"port":1}')
     assert curlew('diff', top, '/dev/stdin', stdin=b'{"port":"1"}') == ''

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The mark of a change that takes several transactions: who may set it, and what readers get meanwhile."""
+"""The mark of a change that takes several transactions: the rights that it needs, and its effect on reads."""
 import concurrent.futures
 
 import pytest
@@ -81,6 +81,11 @@ def test_only_a_mark_may_follow_the_largest_multi(api):
 @pytest.mark.parametrize('name', ['', 'é' * 126, None, 7])
 def test_a_change_needs_a_short_name(api, name):
     assert '"name"' in expect(api.multi(mark('/', name)), 400, 'bad-json').json['detail']
+
+
+@pytest.mark.parametrize('query', [{'at': 0}, {'wait': '1s'}])
+def test_marks_have_no_past_and_no_poll(api, query):
+    assert 'view=unfinished' in expect(api.get('/', view='unfinished', **query), 400, 'bad-query').json['detail']
 
 
 def test_a_mark_needs_format_21(start):
