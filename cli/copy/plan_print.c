@@ -36,9 +36,9 @@ enum status plan_print_for_review(struct merge *merge)
         return STATUS_DONE;
     fflush(stdout);
     return complain(STATUS_DENIED,
-                    "the plan is incomplete: you may not read the znodes with ?, and a user who "
-                    "may could change or delete them. Use a token that may read them, or move "
-                    "them out of %s",
+                    "the plan is incomplete, because you may not read the znodes with ?. An import "
+                    "with more rights could change or delete them. Use a token that may read them, "
+                    "or move them out of %s",
                     brief(merge_path(merge, "")).text);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The mark of a change that takes several transactions, from format 21 on. While a subtree has one,
-// nobody gets an object that may hold a part of the change. The mark is no znode, because a stray
+// view=object refuses to return it, or any part of it. The mark is no znode, because a stray
 // child stops programs such as Kafka. It ends with MARK_FINISHED, or when its znode is deleted.
 //
 // A znode also keeps its last finished mark, so that no undo ends inside that change.
