@@ -212,6 +212,9 @@ static const struct option_row rows[] = {
         "close a connection that is idle, or whose client does not read, for this long"),
     ROW("stop-within", OPTION_DURATION, stop_within_ms, "8s", 0, 3600000, "TIME",
         "after SIGTERM, go on serving for at most this long while TLS clients move to other nodes"),
+    ROW("keep-quorum-for", OPTION_DURATION, keep_quorum_ms, "0s", 0, 604800000, "TIME",
+        "after SIGTERM, first go on voting for at most this long while the other nodes have no "
+        "majority without this one"),
     ROW("wait-default", OPTION_DURATION, wait_default_ms, "10s", 0, 3600000, "TIME",
         "how long a request waits while the node starts or there is no leader"),
     ROW("wait-max", OPTION_DURATION, wait_max_ms, "60s", 0, 3600000, "TIME",

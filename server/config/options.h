@@ -91,6 +91,7 @@ struct options {
     uint64_t request_timeout_ms;
     uint64_t idle_timeout_ms;
     uint64_t stop_within_ms;
+    uint64_t keep_quorum_ms;
     uint64_t wait_default_ms;
     uint64_t wait_max_ms;
     uint64_t key_retention_ms;

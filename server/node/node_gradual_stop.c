@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first part of a stop: the node goes on serving while it sends its TLS clients away, one by
-// one (edge/clients/gradual_stop.h). Its port stays open for clients that know no other node.
+// The first part of a stop: the node goes on serving while the quorum needs it, and then while it
+// sends its TLS clients away, one by one (edge/clients/gradual_stop.h). Its port stays open for
+// clients that know no other node.
 #include <inttypes.h>
 
 #include "base/condition.h"
 #include "base/log.h"
 #include "base/numbers.h"
+#include "server/members/links.h"
 #include "server/node/node_parts.h"
 
 enum {
@@ -14,6 +16,8 @@ enum {
     INTERVAL_MS = 250,
     LAST_MS = 1000, // for the last client to go; at most a tenth of --stop-within
     STEP_MS = 50,
+    ANNOUNCE_MS = 200, // for some reports, because the other nodes may wait for this one's wish
+    ANSWERS_MS = 2000, // for the other nodes to answer the wish to stop; a longer wait is logged
 };
 
 // Returns false if all other voters are down or stopping too. Readiness is no guide, because no
@@ -40,7 +44,39 @@ static bool wait_a_step(sem_t *hurry)
     return sem_clockwait(hurry, CLOCK_MONOTONIC, &until) != 0;
 }
 
-void node_send_clients_away(struct node *node, sem_t *hurry)
+static bool is_needed(struct node *node, uint64_t announced_ns)
+{
+    struct core_loop_status loop;
+
+    core_loop_status(node->loop, &loop);
+    const struct links links = {node->identity.node, loop.peers, loop.peer_count,
+                                clock_monotonic_ns()};
+    return links_need_self(&links, &loop.paxos.members, announced_ns / 1000);
+}
+
+// Returns false if `hurry` is posted.
+static bool keep_quorum(struct node *node, sem_t *hurry)
+{
+    uint64_t limit_ms = node->options->keep_quorum_ms, passed_ms = 0;
+    bool logged = false;
+
+    atomic_store(&node->wants_to_stop, true);
+    uint64_t announced_ns = clock_monotonic_ns();
+    while (passed_ms < limit_ms && (passed_ms < ANNOUNCE_MS || is_needed(node, announced_ns))) {
+        if (passed_ms >= ANSWERS_MS && !logged) {
+            log_write(LOG_WARNING, "this node stays until the others have a majority without it",
+                      "action=\"start the nodes that are down; a second signal stops this one\"");
+            logged = true;
+        }
+        if (!wait_a_step(hurry))
+            return false;
+        passed_ms = (clock_monotonic_ns() - announced_ns) / NS_PER_MS;
+    }
+    atomic_store(&node->draining, true); // from now on, no other node relies on this one
+    return true;
+}
+
+static void send_clients_away(struct node *node, sem_t *hurry)
 {
     struct gradual_stop *stop = node->frontend->gradual_stop;
     uint64_t within_ms = node->options->stop_within_ms, began_ns = clock_monotonic_ns();
@@ -64,4 +100,10 @@ void node_send_clients_away(struct node *node, sem_t *hurry)
             gradual_stop_dismiss_next(stop);
     }
     atomic_store(&node->hands_over, false);
+}
+
+void node_prepare_stop(struct node *node, sem_t *hurry)
+{
+    if (node->options->keep_quorum_ms == 0 || keep_quorum(node, hurry))
+        send_clients_away(node, hurry);
 }

@@ -152,6 +152,81 @@ static void a_member_that_is_not_known_yet_gets_no_warning(void **state)
     assert_false(links_stays_missing(&fixture.links, 2, 3));
 }
 
+enum { ANNOUNCED_US = 1000 };
+
+// All peers have answered the wish of node 1 to stop.
+static void init_stop(struct fixture *fixture, uint16_t size)
+{
+    init(fixture, size);
+    for (uint16_t node = 2; node <= size; node++)
+        peer(fixture, node)->report.echo_us = ANNOUNCED_US + 1;
+}
+
+static bool is_needed(const struct fixture *fixture)
+{
+    return links_need_self(&fixture->links, &fixture->voters, ANNOUNCED_US);
+}
+
+static void a_node_stays_while_another_voter_is_of_no_use(void **state)
+{
+    struct fixture healthy, fixture;
+
+    (void)state;
+    init_stop(&healthy, 3);
+    assert_false(is_needed(&healthy));
+    init_stop(&fixture, 3);
+    peer(&fixture, 2)->heard_ns = 0;
+    assert_true(is_needed(&fixture));
+    peer(&fixture, 3)->heard_ns -= 5 * SECOND_NS; // a stall of the last peer does not end the wait
+    assert_true(is_needed(&fixture));
+    init_stop(&fixture, 3);
+    peer(&fixture, 2)->report.reason[0] = '!';
+    assert_true(is_needed(&fixture));
+    init_stop(&fixture, 3);
+    peer(&fixture, 2)->report.draining = true;
+    assert_true(is_needed(&fixture));
+    init_stop(&fixture, 3);
+    say(&fixture, 2, 3, false);
+    assert_true(is_needed(&fixture));
+}
+
+static void of_two_nodes_that_want_to_stop_the_lower_one_stays(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    init_stop(&fixture, 3);
+    peer(&fixture, 2)->report.echo_us = ANNOUNCED_US - 1; // its own wish may be on its way
+    assert_true(is_needed(&fixture));
+    init_stop(&fixture, 3);
+    peer(&fixture, 2)->report.wants_to_stop = true;
+    assert_true(is_needed(&fixture));
+    fixture.links.self = fixture.voters.node[0] = 4;
+    for (unsigned node = 2; node <= 3; node++)
+        peer(&fixture, node)->report.links.to[0].node = 4;
+    assert_false(is_needed(&fixture));
+}
+
+static void a_node_does_not_stay_in_vain(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    init_stop(&fixture, 3);
+    peer(&fixture, 2)->heard_ns = 0;
+    peer(&fixture, 3)->report.wants_to_stop = true; // all running nodes stop
+    assert_false(is_needed(&fixture));
+    init_stop(&fixture, 5);
+    peer(&fixture, 2)->heard_ns = peer(&fixture, 3)->heard_ns = 0;
+    assert_true(is_needed(&fixture));
+    peer(&fixture, 4)->heard_ns -= 11 * SECOND_NS; // the quorum is lost
+    assert_false(is_needed(&fixture));
+    init_stop(&fixture, 4);
+    fixture.voters = (struct paxos_members){.count = 3, .node = {2, 3, 4}}; // it is a spare
+    peer(&fixture, 2)->heard_ns = 0;
+    assert_false(is_needed(&fixture));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -161,6 +236,9 @@ int main(void)
         cmocka_unit_test(the_time_for_which_a_node_was_down_does_not_count),
         cmocka_unit_test(an_end_learns_from_others_that_the_other_end_runs),
         cmocka_unit_test(a_member_that_is_not_known_yet_gets_no_warning),
+        cmocka_unit_test(a_node_stays_while_another_voter_is_of_no_use),
+        cmocka_unit_test(of_two_nodes_that_want_to_stop_the_lower_one_stays),
+        cmocka_unit_test(a_node_does_not_stay_in_vain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

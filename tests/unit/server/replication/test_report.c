@@ -66,6 +66,7 @@ static void a_report_survives_encoding_and_decoding(void **state)
                             .ballot = {.round = 7, .node = 2},
                             .serving = true,
                             .draining = true,
+                            .wants_to_stop = true,
                             .busy = true,
                             .closed = true,
                             .zxid = 11,
@@ -88,8 +89,8 @@ static void a_report_survives_encoding_and_decoding(void **state)
     assert_int_equal(report_decode(frame.data, frame.length, &back), ERROR_OK);
     assert_int_equal(back.role, PAXOS_LEADER);
     assert_int_equal(back.ballot.round, 7);
-    assert_true(back.serving && back.draining && back.confirmed && back.busy && back.closed &&
-                !back.disk_full);
+    assert_true(back.serving && back.draining && back.wants_to_stop && back.confirmed &&
+                back.busy && back.closed && !back.disk_full);
     assert_int_equal(back.zxid, 11);
     assert_int_equal(back.applied, 12);
     assert_int_equal(back.confirmed_age_us, 13);
