@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Runs `curlewd restore` for data directories that are mount points, and so cannot be moved aside. The service `restore`
-# of compose.yaml and kubernetes/restore/run.sh run it in a container. It is not part of the image, so that it also
+# of compose.yaml and restore-pods.sh run it in a container. It is not part of the image, so that it also
 # works with the image of an older release.
 #
 #   restore-volumes.sh ARGUMENT...   restores with these arguments into /data, and empties the directories in $OTHERS

@@ -61,8 +61,9 @@ report "$(for d in $(sed -n 's|^include $(srcdir)/\([a-z]*\)/.*|\1|p' Makefile.a
 
 # Only configure.ac defines the version; everything else reads it from there, or is compared with it.
 version=$(sed -n 's/^AC_INIT(\[curlew\], \[\(.*\)\], \[http.*/\1/p' configure.ac)
-report "$(grep -rnE "(^|[^0-9.])$(echo "$version" | sed 's/\./\\./g')([^0-9.]|\$)" $folders docs docker debian openapi tests bench tools dev README.md SECURITY.md)" 'repeats the version from configure.ac'
-report "$(grep -LF "\"version\": \"$version\"" package.json clients/js/package.json; grep -LxF "version = \"$version\"" clients/python/pyproject.toml)" "package that does not have version $version"
+report "$(grep -rnE --exclude=Chart.yaml --exclude=go.mod --exclude=go.sum "(^|[^0-9.])$(echo "$version" | sed 's/\./\\./g')([^0-9.]|\$)" $folders docs docker debian openapi tests bench tools dev README.md SECURITY.md)" 'repeats the version from configure.ac'
+report "$(grep -LF "\"version\": \"$version\"" package.json clients/js/package.json; grep -LxF "version = \"$version\"" clients/python/pyproject.toml
+    grep -LxF "version: $version" docker/chart/Chart.yaml)" "package that does not have version $version"
 report "$(grep -m 1 '^## ' CHANGELOG.md | grep -vxF "## $version")" "CHANGELOG.md does not begin with version $version"
 
 # Functions fit on a page: from the opening to the closing brace in the first column.

@@ -28,13 +28,13 @@ def reader(packages, tmp_path):
 
 
 def test_every_page_with_examples_has_a_test():
-    """The exceptions are the examples that run tests. test_kubernetes_manual.py covers kubernetes.md.
+    """The exceptions are the examples that run tests. test_kubernetes*.py cover kubernetes.md, jwt.md and CHANGELOG.md.
     test_takeover.py covers from-zookeeper.md, and test_python_programs.py covers clients.md. generated-clients.md says
     which of its commands test_generated_go_client.py runs. test_zookeeper_in_compose.py covers zookeeper-in-compose.md, and
     test_configuration_guide.py covers configuration.md."""
     assert {name for name in PAGES if examples(page(name), 'bash')} == {
         'README.md', INSTALL, FIRST, OPERATIONS, BACKUPS, TROUBLE, TLS, 'docs/clients.md', 'docs/kubernetes.md', 'docs/from-zookeeper.md', 'docs/testing.md',
-        'docs/generated-clients.md', 'docs/zookeeper-in-compose.md', 'docs/configuration.md'}
+        'docs/generated-clients.md', 'docs/zookeeper-in-compose.md', 'docs/configuration.md', 'docs/jwt.md', 'CHANGELOG.md'}
     assert [re.sub(' *#.*', '', command) for command, _ in blocks('README.md')] == [
         'git clone https://github.com/curlew/curlew && cd curlew\n./dev run\n./dev test']
 
