@@ -27,7 +27,7 @@ files_for() {
     tsc) sed -n '/^tests\//d; /\.m\?js$/p' ;;
     eslint) sed -n '/^console\//d; /\.m\?js$/p' ;;
     gofmt) sed -n '/\.go$/p' ;;
-    go-vet) sed -n '/\/generated_client\.go$/d; /\/mock_issuer\.go$/d; /\.go$/p' ;; # their tests get the packages that they need, and vet them
+    go-vet) sed -n '/\/generated_client\.go$/d; /\/mock_issuer\.go$/d; /^tools\/kubernetes\//d; /\.go$/p' ;; # their tests get the packages that they need, and vet them
     javac) sed -n '/^examples\/.*\.java$/p; /^tests\/examples\/.*\.java$/p' ;; # the others need ZooKeeper's or Curator's libraries
     esac <"$scratch/files"
 }

@@ -10,6 +10,8 @@ from harness.needs import need
 from harness.wait import wait_until
 from .lib import engine
 from .lib.compose_site import Site
+from .lib.kubernetes import Kubernetes
+from .lib.namespace import Namespace
 from .lib.project import Project, current_compose
 
 built = []
@@ -76,6 +78,26 @@ def site(image, tmp_path, request):
         yield made
     finally:
         made.close()
+
+
+@pytest.fixture(scope='package')
+def kubernetes(image, tmp_path_factory):
+    """Four machines. All tests share them, so each test must leave them usable."""
+    need('root', 'go client', 'git clone')
+    made = Kubernetes(tmp_path_factory.mktemp('kubernetes'))
+    try:
+        made.start(image)
+        yield made
+    finally:
+        made.close()
+
+
+@pytest.fixture
+def namespace(kubernetes, tmp_path):
+    """A reader of docs/kubernetes.md, with an empty namespace."""
+    made = Namespace(kubernetes, tmp_path)
+    yield made
+    made.close()
 
 
 class Single:

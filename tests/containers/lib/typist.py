@@ -9,15 +9,16 @@ from . import engine
 
 
 class Typist:
-    def __init__(self, name, language, directory, there=lambda text: text, **variables):
-        """`there` adapts commands to the test. Programs in `directory`/bin replace the installed ones."""
+    def __init__(self, name, language, directory, there=lambda text: text, inside=(), deadline_s=180, **variables):
+        """`there` adapts commands to the test. Programs in `directory`/bin replace the installed ones. `inside` is the
+        command that runs the shell."""
         self.text, self.language, self.there = page(name), language, there
         self.home, self.checkout = directory / 'home', directory / 'checkout'
         self.home.mkdir()
         shutil.copytree(engine.SOURCE / 'docker', self.checkout / 'docker')
         environ = environment(HOME=str(self.home), XDG_CONFIG_HOME=str(self.home / '.config'), **variables)
         self.environ = {**environ, 'PATH': f'{directory}/bin:{environ["PATH"]}'}
-        self.shell = Shell(self.checkout, self.environ, deadline_s=patience(180))
+        self.shell = Shell(self.checkout, self.environ, [*inside, 'bash'], patience(deadline_s))
         self.shell.run("trap 'failed=\"$failed$BASH_COMMAND; \"' ERR")
 
     def blocks(self, title):
