@@ -5,6 +5,7 @@ package curlew
 import (
 	"context"
 	"crypto/tls"
+	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -35,6 +36,9 @@ type Config struct {
 	// TLS replaces CURLEW_AUTHORITY, CURLEW_CERTIFICATE and CURLEW_KEY. With it, "n1" means
 	// https://n1:2181. With CURLEW_AUTHORITY, the client tries TLS first for "n1".
 	TLS *tls.Config
+
+	// Logger gets the warnings of the client. The default is [slog.Default].
+	Logger *slog.Logger
 }
 
 // Client is a client of one cluster. Make it with [New], and share it in your program.
@@ -49,7 +53,7 @@ type Client struct {
 
 // New checks the settings. It sends nothing, so it also succeeds while the cluster is down.
 func New(config Config) (*Client, error) {
-	n := &nodes{timeout: config.Timeout, token: config.Token, trust: newTrust(config.TLS), learnAt: never}
+	n := &nodes{timeout: config.Timeout, token: config.Token, trust: newTrust(config.TLS), logger: config.Logger, learnAt: never}
 	if n.timeout == 0 {
 		n.timeout = 10 * time.Second
 	}

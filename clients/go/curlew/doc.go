@@ -29,8 +29,8 @@
 // Each error is an [*Error]. Test it with [errors.Is] and a value such as [ErrNoNode]. If your
 // context has ended the call, the error also matches that context's error.
 //
-// Trouble in the background has no call that could fail, so the client logs it as a warning with
-// [log/slog]: a lost lease, a failed renewal, or a watch that is not live.
+// Trouble in the background has no call that could fail, so the client logs it as a warning to
+// [Config.Logger]: a lost lease, a failed renewal, or a watch that is not live.
 package curlew
 
 // Comments in this package cite the rules of docs/writing-a-client.md by their numbers.

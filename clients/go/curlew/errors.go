@@ -5,7 +5,6 @@ package curlew
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"strings"
 )
@@ -17,7 +16,7 @@ type Error struct {
 	//
 	//	unavailable    no node answered in time, or your context has ended
 	//	bad-arguments  a setting or argument is wrong; nothing was sent
-	//	bad-proxy      a proxy drops the header Accept
+	//	bad-proxy      a proxy drops the header Accept or Curlew-Stat
 	//	too-large      a watch or a list of children would take more than 1 GiB
 	//	closed         the client or watch is closed
 	Type string
@@ -117,8 +116,4 @@ func (e *Error) isRefusal() bool {
 		return false
 	}
 	return true
-}
-
-func warn(format string, arguments ...any) {
-	slog.Warn("curlew: " + fmt.Sprintf(format, arguments...))
 }

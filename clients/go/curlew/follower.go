@@ -69,14 +69,14 @@ func (f *follower) refuse(refusal *Error) {
 	if f.refusal == nil || f.refusal.Error() != refusal.Error() {
 		f.refusal = refusal
 	}
-	f.subtree, f.touched, f.position, f.liveUntil = newSubtree(), true, "", 0
+	f.subtree, f.touched, f.position, f.liveUntil = new(subtree), true, "", 0
 }
 
 // follow reads one stream, and returns why it has ended.
 func (f *follower) follow() error {
 	r := &request{method: "GET", target: f.target + "&initial", header: map[string]string{"accept": jsonLines}}
 	if f.confirms = f.position == ""; f.confirms {
-		f.loading = newSubtree()
+		f.loading = new(subtree)
 	} else {
 		r.target = f.target + "&since=" + escape(f.position, "")
 	}
@@ -186,11 +186,11 @@ func (f *follower) logState() {
 	}
 	switch f.logged = state; state {
 	case stateLive:
-		warn("%s: the watch is live again", f.path)
+		f.nodes.warn("%s: the watch is live again", f.path)
 	case stateDenied:
-		warn("%s: the watch is denied: an access list hides this znode", f.path)
+		f.nodes.warn("%s: the watch is denied: an access list hides this znode", f.path)
 	default:
-		warn("%s: the watch is %s: %s", f.path, state, f.trouble)
+		f.nodes.warn("%s: the watch is %s: %s", f.path, state, f.trouble)
 	}
 }
 
@@ -199,6 +199,6 @@ func (f *follower) logDenied(paths []string) {
 		return path == f.path || f.subtree != nil && slices.Contains(f.subtree.denied, path)
 	})
 	if len(added) > 0 {
-		warn("%s: the watch leaves out what you may not read, at and below %s", f.path, strings.Join(added, ", "))
+		f.nodes.warn("%s: the watch leaves out what you may not read, at and below %s", f.path, strings.Join(added, ", "))
 	}
 }

@@ -6,8 +6,10 @@
 package curlew
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -25,6 +27,7 @@ type nodes struct {
 	timeout time.Duration
 	token   func() (string, error) // nil without one
 	trust   *trust
+	logger  *slog.Logger  // nil for the default
 	turns   chan struct{} // has an item for each new entry that asks
 
 	leftovers leftovers
@@ -72,6 +75,10 @@ func (n *nodes) close() {
 	for _, a := range n.all() {
 		a.idle.retire()
 	}
+}
+
+func (n *nodes) warn(format string, arguments ...any) {
+	cmp.Or(n.logger, slog.Default()).Warn("curlew: " + fmt.Sprintf(format, arguments...))
 }
 
 func (n *nodes) all() []*address {
