@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -122,9 +123,13 @@ func (n *nodes) refresh() {
 
 // learn finds the other nodes if the only given address is a member's, and later their changes.
 func (n *nodes) learn() {
-	var cluster struct{ Members []struct{ Client string } }
+	var cluster struct {
+		Members []struct {
+			Client string `json:"client"`
+		} `json:"members"`
+	}
 	r := &request{method: "GET", target: "/v1/cluster"}
-	r.decode = func(body []byte) error { return decodeSmall(body, &cluster) }
+	r.decode = func(_ http.Header, body []byte) error { return decodeSmall(body, &cluster) }
 	_, err := n.repeat(n.open, &call{request: r, deadline: now() + n.timeout})
 
 	n.mutex.Lock()

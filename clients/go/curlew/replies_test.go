@@ -84,6 +84,17 @@ func TestWhatTheClientGathersHasALimit(t *testing.T) {
 	})
 }
 
+func TestResultsMustBeWholeAndAsManyAsTheOperations(t *testing.T) {
+	for body, isGood := range map[string]bool{
+		`{"zxid":1,"results":[{}]}`: true, `{"results":[{}]`: false, `{"results":[]}`: false,
+		`{"results":[{},{}]}`: false, `{"results":[{},1]}`: false, `{"results":null}`: false, `{}`: false,
+	} {
+		if _, err := decodeResults([]byte(body), []Op{{Op: "check"}}); (err == nil) != isGood {
+			t.Error(body, err)
+		}
+	}
+}
+
 func TestSurplusResultsTakeNoMemory(t *testing.T) {
 	body := []byte(`{"results":[{}` + strings.Repeat(",{}", 1<<16) + `]}`)
 	var before, after runtime.MemStats
