@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Helpers for the tests of locks, sessions and members."""
+import math
 import time
 
 import pytest
@@ -7,7 +8,7 @@ import pytest
 from harness.pace import leisure
 from harness.wait import wait_until
 from .driver import LANGUAGES
-from .network import renewal
+from .network import locking, problem, renewal
 
 LEASE_S = leisure(3)  # the timeout of a lease that a test lets expire, or keeps for longer than that
 NEVER_S = 600  # a timeout that no test waits for: whatever ends such a lease, it is not the time
@@ -33,10 +34,20 @@ def queue_up(client, api, path, **options):
     return call
 
 
+def lock_late(client, network, path, timeout_s):
+    """Starts to wait for a lock, and lets the grant come so late that only a renewal can confirm it."""
+    refusals = network.inject(locking, times=math.inf, answer=problem(503, 'no-leader'))
+    call = client.start('lock', path)
+    refusals.wait_hit()
+    time.sleep(min(timeout_s, 10) / 4)
+    refusals.release()
+    return call
+
+
 def last_renewal(network):
     """Returns when the last renewal of a lock that a node has confirmed reached the relay: after the client sent it,
-    and before the node got it."""
-    return max(exchange.arrived for exchange in network.seen(renewal) if exchange.status == 200)
+    and before the node got it. The first request for the lock counts as one."""
+    return max(exchange.arrived for exchange in network.seen(locking)[:1] + [each for each in network.seen(renewal) if each.status == 200])
 
 
 def outlast(timeout_s):

@@ -25,9 +25,9 @@ Reply = collections.namedtuple('Reply', 'status headers body')
 PATIENCE_S = 10 / 6  # then a client gives up its first attempt, whose outcome is unknown
 
 
-def frame(reply, length=None):
+def frame(reply, length=None, without=None):
     """Returns a node's reply as a proxy sends it. X-Zxid is the last header."""
-    names = [name for name in ('Content-Type', 'X-Node', 'Curlew-Stat', 'X-Zxid') if name in reply.headers]
+    names = [name for name in ('Content-Type', 'X-Node', 'Curlew-Stat', 'X-Zxid') if name in reply.headers and name != without]
     head = [f'HTTP/1.1 {reply.status} OK', 'Connection: close', *([] if length is None else [f'Content-Length: {length}']),
             *(f'{name}: {reply.headers[name]}' for name in names), '', '']
     return '\r\n'.join(head).encode() + reply.body
@@ -68,6 +68,7 @@ FAULTS = {
     'repeated-429-via': (after(problem(429, 'rate-limited', more='Via: 1.1 edge\r\n')), 'unknown'),
 }
 ENDINGS = {**dict.fromkeys(['pass', 'no-accept', 'no-accept-or-close'], lambda _: None),  # the last is like Nuxt's proxy
+           'no-stat': lambda ask: frame(ask(), without='Curlew-Stat'),
            'refuse': lambda _: problem(401, 'unauthenticated'),
            'full': after(problem(507, 'disk-full', more='Server: nginx\r\n')),
            'no-room': lambda _: problem(507, 'disk-full'),
@@ -163,7 +164,7 @@ def calls(api, path):
         'add': ('PATCH', True, ['request', 'PATCH', url + '?add=1&raw'], lambda text: text == '1001\n' and is_written_once(b'1001')),
         'transaction': ('POST', True, ['transaction', [{'op': 'put', 'path': path, 'data': 'new'}]], lambda _: is_written_once(b'new')),
         'lock': ('POST', True, ['lock', path], is_only_entry),
-        'renewal': ('PUT', None, ['lock', path], is_only_entry),
+        'renewal': ('PUT', None, ['session'], lambda lease: lease.held()),
         'join': ('POST', True, ['join', path, 'a:1'], lambda _: len(entries(api, path)) == 1),
         'session': ('GET', None, ['session'], lambda lease: lease.held()),
         'watch': ('GET', None, ['watch', path], lambda watch: watch.until('live', {path: '1000'}) and
@@ -274,3 +275,14 @@ def test_a_client_leaves_a_proxy_that_drops_accept(program, proxy, api, top):
     lock = connect().lock(top)
     assert lock.held() and entries(api, top) == [lock.fence()] and connect().session().held()
     connect().watch(top).until('live', members=[''])
+
+
+def test_a_read_names_a_proxy_that_drops_the_stat(program, proxy, api, top):
+    expect(api.request('PUT', '/v1/znodes' + top, b'a'), 201)
+    driver = program()
+    assert driver.client(proxy.urls('no-stat', 'pass'), timeout=NEVER_S).get(top)['text'] == 'a'
+    call = driver.client(proxy.urls('no-stat', 'no-stat'), timeout=NEVER_S).start('get', top)
+    if driver.language == 'js':  # it asks for JSON
+        assert call.result()['text'] == 'a'
+    else:
+        assert call.failure().type == 'bad-proxy' and 'lacks the header Curlew-Stat' in call.failure().message

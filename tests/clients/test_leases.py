@@ -10,7 +10,7 @@ from harness.cluster import ROOT_TOKEN
 from harness.cluster_keys import replace
 from harness.pace import leisure
 from harness.wait import wait_until
-from .entries import LEASE_S, NEVER_S, Holder, deadline, entries, in_all_ways, last_renewal, outlast, queue_up, with_command
+from .entries import LEASE_S, NEVER_S, Holder, deadline, entries, in_all_ways, last_renewal, lock_late, outlast, queue_up, with_command
 from .network import holding, locking, page, problem, renewal, write
 
 pytestmark = pytest.mark.real_time
@@ -171,12 +171,19 @@ def test_f9_a_foreign_page_renews_nothing(connect, network, top):
     assert lock.loss()['held_until'] < deadline(lock, network)
 
 
+def test_a_fresh_grant_needs_no_renewal_and_counts_from_the_request(connect, network, top):
+    network.inject(renewal, times=math.inf, delay=True)
+    network.inject(locking, late_s=LEASE_S / 20)
+    lock = connect(timeout=LEASE_S).lock(top)
+    assert lock.loss()['held_until'] < network.seen(locking)[0].arrived + 0.9 * LEASE_S
+
+
 @with_command
-def test_a_lease_begins_with_a_confirmed_renewal(connect, network, api, top):
+def test_a_late_grant_needs_a_confirmed_renewal(connect, network, api, top):
     """The event `held` can be old when it arrives."""
     client = connect(timeout=NEVER_S)
     unconfirmed = network.inject(renewal, times=math.inf, delay=True)
-    waiter = client.start('lock', top)
+    waiter = lock_late(client, network, top, NEVER_S)
     unconfirmed.wait_hit()
     old, = entries(api, top)
     expect(api.request('DELETE', f'/v1/locks{top}?token={old}'), 204)
@@ -188,7 +195,7 @@ def test_a_lease_begins_with_a_confirmed_renewal(connect, network, api, top):
 def test_a_client_enters_again_if_a_new_stream_finds_its_unconfirmed_entry_gone(connect, network, api, top):
     client = connect(timeout=NEVER_S)
     unconfirmed = network.inject(renewal, times=math.inf, delay=True)
-    waiter = client.start('lock', top)
+    waiter = lock_late(client, network, top, NEVER_S)
     unconfirmed.wait_hit()
     old, = entries(api, top)
     with network.down():
@@ -203,15 +210,16 @@ def test_the_first_renewal_passes_a_node_that_hangs_behind_the_only_address(conn
     """A proxy sends each attempt to any node."""
     held = network.inject(renewal, times=5, delay=True)
     lock = connect(network.urls[:1], timeout=10).lock(top)
-    assert [request.query['token'] for request in held.hit] == [str(lock.fence())] * 5
+    wait_until(lambda: any(request.status == 200 for request in network.seen(renewal)) or lock.events, what='the sixth attempt')
+    assert lock.held() and [request.query['token'] for request in held.hit] == [str(lock.fence())] * 5
 
 
 @with_command
 def test_a_lock_stays_if_the_only_address_holds_several_renewals(connect, network, top):
     def quick_lock():
         """After a slow renewal, a client rightly makes no short attempts."""
-        taken = client.lock(top)
-        return taken if taken.began - network.seen(locking)[-1].arrived < leisure(10) / 70 else taken.close()
+        taken = lock_late(client, network, top, leisure(10)).result()
+        return taken if taken.began - network.seen(renewal)[-1].arrived < leisure(10) / 70 else taken.close()
 
     client = connect(network.urls[:1], timeout=leisure(10))
     lock = wait_until(quick_lock, what='a quick renewal')

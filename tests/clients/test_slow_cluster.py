@@ -8,7 +8,7 @@ import pytest
 
 from harness.cluster import ROOT_TOKEN
 from harness.wait import wait_until
-from .entries import LEASE_S, NEVER_S, entries, with_command
+from .entries import LEASE_S, NEVER_S, entries, lock_late, with_command
 from .network import holding, locking, page, problem, renewal, write
 
 pytestmark = pytest.mark.real_time
@@ -44,7 +44,7 @@ def test_a_holder_leaves_the_node_that_has_ended_its_stream(connect, network, to
 @pytest.mark.parametrize('count', [1, 3], ids=['one address', 'three addresses'])
 def test_a_slow_renewal_stays_open_beside_the_next_and_counts(connect, network, top, count):
     slow, others = network.inject(renewal, delay=True), network.inject(renewal, times=math.inf, delay=True)
-    call = connect(network.urls[:count], timeout=NEVER_S).start('lock', top)
+    call = lock_late(connect(network.urls[:count], timeout=NEVER_S), network, top, NEVER_S)
     others.wait_hit()
     assert slow.hit[0].open and int(slow.hit[0].headers['prefer'].removeprefix('wait=').split(',')[0]) > 5
     slow.release()
@@ -61,7 +61,7 @@ def any_renewal(request):
 def test_a_lock_whose_renewals_are_always_too_late_leaves_the_queue_and_says_why(connect, network, api, top, timeouts):
     network.inject(any_renewal, times=math.inf, late_s=timeouts * LEASE_S)
     client = connect(timeout=LEASE_S)
-    calls, joining = [client.start('lock', top + '/lock'), client.start('session')], client.start('join', top + '/group', 'a:1')
+    calls, joining = [lock_late(client, network, top + '/lock', LEASE_S), client.start('session')], client.start('join', top + '/group', 'a:1')
     joining.result()
     member = entries(api, top + '/group')
     for failure in (call.failure() for call in calls):
@@ -75,7 +75,7 @@ def test_a_lock_whose_renewals_are_always_too_late_leaves_the_queue_and_says_why
 @pytest.mark.deep
 def test_an_outage_after_the_grant_does_not_count_as_a_timeout_that_is_too_short(connect, network, top):
     unanswered = network.inject(renewal, times=math.inf, delay=True)
-    call = connect(timeout=LEASE_S).start('lock', top)
+    call = lock_late(connect(timeout=LEASE_S), network, top, LEASE_S)
     unanswered.wait_hit()
     with network.silent():
         time.sleep(2 * LEASE_S + max(LEASE_S, 4) + 1)  # the renewal that would give up has ended by then

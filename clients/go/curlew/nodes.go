@@ -32,6 +32,7 @@ type nodes struct {
 	turns   chan struct{} // has an item for each new entry that asks
 
 	leftovers leftovers
+	alarms    alarms
 
 	open context.Context // ends when Close begins
 	shut context.CancelFunc

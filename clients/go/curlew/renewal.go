@@ -57,12 +57,30 @@ func (e *entry) renewIfDue() instant {
 	return never
 }
 
+// grant takes "held" or "bound". A fresh grant of a lock proves as much as a renewal, because the
+// entry has got its whole timeout after the client has asked for it.
+func (e *entry) grant() {
+	isFresh := e.kind == kindLock && now() < e.askedAt+e.timeout()/4
+	if e.state = granted; isFresh {
+		e.renewAt = min(e.renewAt, e.askedAt+e.timeout()/4)
+		e.confirm(e.askedAt)
+	} else if e.renewAt = 0; e.kind == kindMembership { // no work relies on it
+		e.begin()
+	}
+}
+
 func (e *entry) renewed(sentAt instant, confirms bool) {
 	e.renewedAt, e.renewAt = now(), min(e.renewAt, sentAt+e.timeout()/4)
 	e.took = max(e.renewedAt-sentAt, 1)
-	e.failure.Store(nil)
-	deadline := sentAt + e.nodes.timeout*9/10
-	if !confirms || !e.alive() || now() >= deadline {
+	if e.failure.Store(nil); confirms {
+		e.confirm(sentAt)
+	}
+}
+
+// confirm notes that the cluster keeps the entry for a whole timeout from then on.
+func (e *entry) confirm(since instant) {
+	deadline := since + e.nodes.timeout*9/10
+	if !e.alive() || now() >= deadline {
 		return
 	}
 	if e.kind != kindMembership { // no work relies on a membership
