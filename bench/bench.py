@@ -31,7 +31,6 @@ import footprint
 import growth
 import locks
 import nodes
-import python_client
 import starved
 import viewers
 import watch
@@ -242,8 +241,6 @@ def million(directory, nodes):
 def table(directory, arguments, most_files):
     if arguments.only in (None, "small"):
         reads_and_writes(directory)
-    if arguments.only in (None, "python"):
-        python_client.table(directory)
     if arguments.only in (None, "connections"):
         many_connections(directory, min(9900, most_files - 200))
     if arguments.only in (None, "long"):
@@ -262,7 +259,7 @@ def parts_of(arguments):
               (arguments.access, access.PARTS + edge_costs.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS + viewers.PARTS), (arguments.locks, locks.PARTS), (arguments.agents, agents.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
-    return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "long", "checkpoints", "million", "footprint"])
+    return next((parts for chosen, parts in tables if chosen), ["small", "connections", "long", "checkpoints", "million", "footprint"])
 
 
 def main():

@@ -20,7 +20,7 @@ from harness.cluster import Node
 from harness.loopback import OneAddress
 import access
 import api_load
-import beside_etcd_in_go
+import client_costs
 import etcd
 import fleet
 import lasting
@@ -46,7 +46,7 @@ ROWS = {"writes": Row("writes, 63 connections", "write", 63, 63),
         "shared-reads": Row("linearizable reads, 256 in flight on 3 connections", "read", 3, 256),
         # With 300 watchers on a stream, etcd delivers a quarter of the events that it does with 100.
         "shared-events": Row("events, 900 watchers on 9 connections", "watch", 9, 900)}
-PARTS = ["lasting", "fleet", "idle", "short", "go", *ROWS]
+PARTS = ["lasting", "fleet", "idle", "short", "clients", *ROWS]
 
 
 class Closed(Measured):
@@ -124,8 +124,8 @@ def table(directory: str, named: str, only: Optional[str], keys: int) -> None:
         fleet.idle_table(directory)
     if only in (None, "short", *ROWS):
         short_rows(directory, program, only)
-    if only == "go":  # it downloads modules
-        beside_etcd_in_go.table(directory, program)
+    if only == "clients":  # it downloads modules
+        client_costs.table(directory, program)
 
 
 def main() -> None:

@@ -18,4 +18,4 @@ bench_fleet_load_LDADD = $(NGHTTP2_LIBS) $(GNUTLS_LIBS)
 CLEANFILES += $(EXTRA_PROGRAMS)
 .PHONY: benchmarks
 benchmarks: curlewd bench/baseline bench/bare_loop bench/load bench/streams bench/callers bench/zk_load bench/limit bench/api_load bench/fleet_load
-EXTRA_DIST += bench/README.md bench/entered.c bench/StarvedHolders.java bench/starved_clients.mjs bench/go_clients $(wildcard $(srcdir)/bench/*.py)
+EXTRA_DIST += bench/README.md bench/entered.c bench/StarvedHolders.java bench/client_jobs.mjs bench/starved_clients.mjs bench/go_clients $(wildcard $(srcdir)/bench/*.py)

@@ -79,22 +79,25 @@ class Etcd:
         from etcd3 import etcdrpc
         target = "ipv4:" + ",".join(hosts)
         options = [("grpc.lb_policy_name", "round_robin"), ("grpc.use_local_subchannel_pool", 1), ("grpc.enable_http_proxy", 0),
-                   ("grpc.ssl_target_name_override", "127.0.0.1")]
+                   ("grpc.ssl_target_name_override", "127.0.0.1"), ("grpc.max_receive_message_length", -1)]
         if authority:
             with open(authority, "rb") as file:
                 channel = grpc.secure_channel(target, grpc.ssl_channel_credentials(file.read()), options)
         else:
             channel = grpc.insecure_channel(target, options)
-        self.messages, self.values, self.leases = etcdrpc, etcdrpc.KVStub(channel), etcdrpc.LeaseStub(channel)
+        self.channel, self.messages, self.values, self.leases = channel, etcdrpc, etcdrpc.KVStub(channel), etcdrpc.LeaseStub(channel)
 
     def put(self, path: str, data: bytes, lease: int = 0) -> None:
         self.values.Put(self.messages.PutRequest(key=path.encode(), value=data, lease=lease), TIMEOUT_S, wait_for_ready=True)
 
     def lock(self, path: str) -> None:
+        self.put(path, b"", self.grant())
+
+    def grant(self) -> int:
         lease = self.leases.LeaseGrant(self.messages.LeaseGrantRequest(TTL=TIMEOUT_S), 60, wait_for_ready=True).ID
         self.lost_at = time.monotonic() + TIMEOUT_S
-        self.put(path, b"", lease)
         threading.Thread(target=self.renew, args=[lease], daemon=True).start()
+        return lease
 
     def renew(self, lease: int) -> None:
         while not self.is_lost():
@@ -177,11 +180,14 @@ class Commands:
         return [[sum(int(end) == second for _, end in ends), sum(int(due) == second for due in late)] for second in range(len(per_second))]
 
 
+def serve(commands: object) -> None:
+    for name, *arguments in map(str.split, sys.stdin):
+        print(json.dumps(getattr(commands, name)(*arguments)), flush=True)
+    os._exit(0)
+
+
 if __name__ == "__main__":
     logging.disable()
     sys.setswitchinterval(0.5)  # each thread that waits for the interpreter wakes up at this interval
     threading.stack_size(256 << 10)
-    commands = Commands(*sys.argv[1:])
-    for name, *arguments in map(str.split, sys.stdin):
-        print(json.dumps(getattr(commands, name)(*arguments)), flush=True)
-    os._exit(0)
+    serve(Commands(*sys.argv[1:]))

@@ -9,6 +9,7 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -27,9 +28,45 @@ func connect(hosts []string, trust *tls.Config) *client {
 	return &client{Client: made}
 }
 
-func (c *client) get(ctx context.Context, path string) error {
-	_, err := c.Get(ctx, path)
-	return err
+func (c *client) get(path string) int {
+	reply, err := c.Get(ctx, path)
+	must(err)
+	return len(reply.Kvs[0].Value)
+}
+
+func (c *client) gets(path string, count int) (length int) {
+	ops := make([]clientv3.Op, count)
+	for i := range ops {
+		ops[i] = clientv3.OpGet(child(path, i))
+	}
+	reply, err := c.Txn(ctx).Then(ops...).Commit()
+	must(err)
+	for _, each := range reply.Responses {
+		length += len(each.GetResponseRange().Kvs[0].Value)
+	}
+	return length
+}
+
+// watch keeps a map current until isLast accepts its summary, and returns that.
+func (c *client) watch(path string, isLast func(string) bool) string {
+	reply, err := c.Get(ctx, path, clientv3.WithPrefix())
+	must(err)
+	values := map[string][]byte{}
+	for _, each := range reply.Kvs {
+		values[string(each.Key)] = each.Value
+	}
+	watching, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for changes := c.Watch(watching, path, clientv3.WithPrefix(), clientv3.WithRev(reply.Header.Revision+1)); ; {
+		if summary := fmt.Sprintf("%d ? %s", len(values), values[path+"/mark"]); isLast(summary) {
+			return summary
+		}
+		next := <-changes
+		must(next.Err())
+		for _, event := range next.Events {
+			values[string(event.Kv.Key)] = event.Kv.Value
+		}
+	}
 }
 
 func (c *client) put(ctx context.Context, path string, data []byte) error {

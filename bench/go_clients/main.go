@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The Go clients of starved.py and beside_etcd_in_go.py. Built with the tag "etcd", they are etcd's.
+// The Go clients of starved.py and client_costs.py. Built with the tag "etcd", they are etcd's.
 //
 //	PROGRAM KIND HOST:PORT,... [AUTHORITY]
 //
-// It takes the commands of starved_clients.py, and this one:
-//
-//	rate read|write|lock CLIENTS GOROUTINES SECONDS   returns the calls per second, and the
-//	                                                  microseconds of processor time for each
+// It takes the commands of starved_clients.py and client_jobs.py. "repeat" can have two more words:
+// the number of clients, and that of the goroutines that share them.
 package main
 
 import (
@@ -44,6 +42,7 @@ type bench struct {
 	trust   *tls.Config
 	losses  atomic.Int32
 	writers []*client
+	costs
 }
 
 func main() {
@@ -78,10 +77,8 @@ func (b *bench) run(words []string) any {
 		return repeat(count(1), number(words[3]), func(i int) error { return b.write(i%len(b.writers), data) })
 	case "offer":
 		return b.offer(random(count(1)), strings.Split(words[2], ","))
-	case "rate":
-		return b.rate(words[1], count(2), count(3), number(words[4]))
 	}
-	panic("unknown command " + words[0])
+	return b.runJob(words)
 }
 
 func (b *bench) connect(first int) *client {
@@ -148,30 +145,6 @@ func (b *bench) offer(data []byte, rates []string) [][2]int {
 	}
 	group.Wait()
 	return counts
-}
-
-func (b *bench) rate(name string, clients, goroutines int, duration float64) [2]float64 {
-	b.prepare(clients)
-	data := random(100)
-	call := map[string]func(c *client, path string) error{
-		"read":  func(c *client, path string) error { return c.get(ctx, path) },
-		"write": func(c *client, path string) error { return c.put(ctx, path, data) },
-		"lock": func(c *client, _ string) error {
-			_, unlock, err := c.lock("/lock")
-			if err == nil {
-				unlock()
-			}
-			return err
-		},
-	}[name]
-	path := func(i int) string { return fmt.Sprint("/values/", i) }
-	inParallel(goroutines, func(i int) { must(b.writers[0].put(ctx, path(i), data)) })
-	before := processorTime()
-	rate := repeat(goroutines, duration, func(i int) error {
-		must(call(b.writers[i%clients], path(i)))
-		return nil
-	})
-	return [2]float64{rate, float64((processorTime() - before).Microseconds()) / (rate * duration)}
 }
 
 // repeat returns how many calls have succeeded in each second.

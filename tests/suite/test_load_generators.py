@@ -5,6 +5,7 @@ import os
 import pathlib
 import signal
 import subprocess
+import sys
 import time
 from typing import Iterator
 
@@ -104,3 +105,27 @@ def test_viewers_return_with_their_last_event_id(tmp_path: pathlib.Path) -> None
             assert 3 * 1000 < counted['change_bytes'] < 3 * 1500
     finally:
         node.stop()
+
+
+def client_costs(**variables: str) -> subprocess.CompletedProcess:
+    """Runs the table of the clients at a tiny size. No selected client needs etcd."""
+    (SOURCE / 'build').mkdir(exist_ok=True)
+    environ = {**os.environ, 'PYTHONPATH': 'tests:clients/python', 'BENCH_SCALE': '0.01', 'BENCH_ROUNDS': '1', 'BENCH_SECONDS': '0', **variables}
+    return subprocess.run([sys.executable, 'bench/bench.py', '--etcd', 'false', '--only', 'clients'], cwd=SOURCE, env=environ,
+                          capture_output=True, text=True)
+
+
+@needs('go client', 'node')
+def test_each_client_does_each_of_its_rows() -> None:
+    done = client_costs(BENCH_CLIENT='go,python,js')
+    assert done.returncode == 0, done.stderr
+    assert [done.stdout.count(f' {kind} ') for kind in ('go', 'python', 'js')] == [15, 11, 11]
+
+
+@needs('node')
+def test_a_client_of_another_checkout_that_returns_too_little_is_noticed(tmp_path: pathlib.Path) -> None:
+    (folder := tmp_path / 'clients/js').mkdir(parents=True)
+    (folder / 'package.json').write_text('{"type": "module"}')
+    (folder / 'curlew.js').write_text('export class Client { get() { return {data: "short"}; } }')
+    done = client_costs(BENCH_CLIENT='js', BENCH_ROWS='read', BENCH_CLIENTS_FROM=str(tmp_path))
+    assert (done.returncode, done.stderr) == (1, 'js: the result is 5, and should be 100\n')
