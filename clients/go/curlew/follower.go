@@ -98,7 +98,11 @@ func (f *follower) follow() error {
 }
 
 func (f *follower) handle(e *event) error {
-	if now() >= f.stream.deadline { // an old bookmark must not confirm the copy
+	at := f.stream.readAt // the clock is too slow for each event
+	if e.Event == "bookmark" {
+		at = now()
+	}
+	if at >= f.stream.deadline { // an old bookmark must not confirm the copy
 		f.quietUntil = now() + breakTime
 		f.update(func() { f.liveUntil = 0 })
 		return errors.New("this process was held up")
@@ -108,7 +112,7 @@ func (f *follower) handle(e *event) error {
 		return errReload
 	}
 	if e.Event != "heartbeat" {
-		f.stream.deadline = now() + silenceTime
+		f.stream.deadline = at + silenceTime
 	}
 	switch e.Event {
 	case "snapshot", "created", "changed", "deleted":

@@ -57,12 +57,18 @@ func (e *entry) renewIfDue() instant {
 	return never
 }
 
+// renewAfter plans the next renewal. It rounds the time down, so that one waking of the process
+// renews several leases.
+func (e *entry) renewAfter(last instant) {
+	e.renewAt = min(e.renewAt, (last + e.timeout()/4).Truncate(e.timeout()/100))
+}
+
 // grant takes "held" or "bound". A fresh grant of a lock proves as much as a renewal, because the
 // entry has got its whole timeout after the client has asked for it.
 func (e *entry) grant() {
 	isFresh := e.kind == kindLock && now() < e.askedAt+e.timeout()/4
 	if e.state = granted; isFresh {
-		e.renewAt = min(e.renewAt, e.askedAt+e.timeout()/4)
+		e.renewAfter(e.askedAt)
 		e.confirm(e.askedAt)
 	} else if e.renewAt = 0; e.kind == kindMembership { // no work relies on it
 		e.begin()
@@ -70,7 +76,8 @@ func (e *entry) grant() {
 }
 
 func (e *entry) renewed(sentAt instant, confirms bool) {
-	e.renewedAt, e.renewAt = now(), min(e.renewAt, sentAt+e.timeout()/4)
+	e.renewedAt = now()
+	e.renewAfter(sentAt)
 	e.took = max(e.renewedAt-sentAt, 1)
 	if e.failure.Store(nil); confirms {
 		e.confirm(sentAt)
