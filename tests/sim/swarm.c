@@ -196,6 +196,10 @@ static void draw_narrow_link(struct world *world, bool in_step)
     swarm->nodes = swarm->voters;
     swarm->lock_clients = 3;
     swarm->locks_last = true;
+    // The node joins only if the entries that it lacks are still in the leader's memory. With fewer
+    // than the daemon keeps, it may not have joined when its clients arrive.
+    if (in_step)
+        swarm->retain = 0;
 }
 
 // Makes the clients saturate the uplinks.
