@@ -106,7 +106,7 @@ def calls(job: str, path: str, count: int, expected: tuple, sides: list[Side], v
         return sum(results.values())
 
     def turn(side: Side) -> Figures:
-        done, seconds, [spent] = timed([side], lambda: repeat(side, SECONDS / 3))
+        done, seconds, [spent] = timed([side], lambda: repeat(side, SECONDS / 4))
         return Figures(spent / done * 1000, seconds / done * callers * 1000, done / seconds)
 
     for side in sides:
@@ -143,7 +143,7 @@ def following(path: str, count: int, sides: list[Side], is_group: bool = False) 
 
 
 def idle(count: int, sides: list[Side]) -> list:
-    """All sides wait at the same time, because they hardly disturb each other."""
+    """All sides wait at the same time, because turns would take over a minute."""
     for side in sides:
         side.ask("keep", f"/idle/{side.kind}", count)
     turns = [timed(sides, lambda: time.sleep(IDLE_S * SCALE)) for _ in range(ROUNDS)]
