@@ -32,6 +32,13 @@ await client.lock('/a', {wait: 1});
 // @ts-expect-error
 (await client.get('/a')).text;
 '''
+# Debian's compiler lacks `await using` and the library esnext.disposable. These are the declarations of that library.
+DISPOSING = '''
+import {Client} from 'curlew-client';
+declare global { interface SymbolConstructor { readonly asyncDispose: unique symbol } }
+const client = new Client();
+const all: {[Symbol.asyncDispose](): PromiseLike<void>}[] = [client, await client.lock('/a'), await client.join('/b', 'c')];
+'''
 
 
 def example(language):
@@ -59,6 +66,12 @@ def test_strict_typescript_takes_the_package_without_the_types_of_a_browser(proj
     (project / 'job.mts').write_text(example('js') + SLIPS)
     (project / 'node.d.ts').write_text('interface AbortSignal {}\ndeclare const console: {log(text: string): void};')
     run(*TSC, '--lib', 'es2022', 'job.mts', 'node.d.ts', cwd=project)
+
+
+@needs('tsc')
+def test_the_types_are_disposable_if_the_compiler_has_the_symbol(project):
+    (project / 'job.mts').write_text(DISPOSING)
+    run(*TSC, 'job.mts', cwd=project)
 
 
 @needs('tsc')
