@@ -122,6 +122,12 @@ const cases = {
 		assert.equal(textOf(seen, '/app/1'), 'c');
 	},
 
+	async the_events_of_a_piece_share_one_timer() {
+		const timed = count(globalThis, 'setTimeout', () => 1);
+		await followLarge();
+		assert.ok(timed.sum < 20);
+	},
+
 	async members_that_come_and_go_are_not_sorted_again() {
 		const [seen] = await follow(['/group'], many(100, index => put(`/group/${index}`, `${100 - index}`, 100 - index)));
 		const sorted = count(Array.prototype, 'sort', list => list.length);
