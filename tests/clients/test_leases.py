@@ -243,7 +243,7 @@ def test_a_renewal_after_a_slow_one_has_no_short_attempts(connect, network, top)
 @with_command
 def test_a_holder_that_was_held_up_makes_no_more_short_attempts(connect, network, top):
     timeout_s = leisure(10)
-    lock = connect(network.urls[:1], timeout=timeout_s).lock(top)
+    lock = lock_late(connect(network.urls[:1], timeout=timeout_s), network, top, timeout_s).result()
     held = network.inject(renewal, times=math.inf, delay=True)
     held.wait_hit()
     lock.driver.suspend()
