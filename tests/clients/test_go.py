@@ -2,6 +2,7 @@
 """The Go client apart from faults: its own tests and examples, its module, and the programs of docs/go.md."""
 import contextlib
 import json
+import os
 import re
 import shutil
 
@@ -11,7 +12,7 @@ from harness.client import Client
 from harness.examples import Shell, examples, execute, page, section
 from harness.go import MODULE
 from harness.needs import needs
-from harness.node import SOURCE, environment
+from harness.node import SOURCE, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
 
@@ -24,7 +25,8 @@ PATH = re.match(r'module (\S+)', (MODULE / 'go.mod').read_text())[1]
 def shell(tmp_path):
     """A shell in an empty module. Go can download nothing."""
     (tmp_path / 'app').mkdir()
-    variables = environment(CHECKOUT=str(SOURCE), GOPROXY='off', GOFLAGS='-buildvcs=false', no_proxy='127.0.0.1')
+    variables = environment(CHECKOUT=str(SOURCE), GOPROXY='off', GOFLAGS='-buildvcs=false', no_proxy='127.0.0.1',
+                            PATH=f'{os.path.dirname(binary())}:{os.environ["PATH"]}')
     with contextlib.closing(Shell(tmp_path / 'app', variables, deadline_s=patience(240))) as made:
         execute(made, [('go mod init app', None)])
         yield made

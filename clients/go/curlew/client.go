@@ -53,7 +53,8 @@ type Client struct {
 
 // New checks the settings. It sends nothing, so it also succeeds while the cluster is down.
 func New(config Config) (*Client, error) {
-	n := &nodes{timeout: config.Timeout, token: config.Token, trust: newTrust(config.TLS), logger: config.Logger, learnAt: never}
+	n := &nodes{timeout: config.Timeout, token: config.Token, logger: config.Logger, learnAt: never}
+	n.trust = newTrust(config.TLS)
 	if n.timeout == 0 {
 		n.timeout = 10 * time.Second
 	}

@@ -204,6 +204,7 @@ func TestDecodeNamesTheZnodeButNotItsValue(t *testing.T) {
 		{app(), "no-node: /app has no values below it"},
 		{app("", `{"port":1}`), "no-node: /app has no values below it"},
 		{app("db", "", "name", "\n"), "no-node: /app has no values below it"},
+		{app("lock/1__lock__0000000001", "host-a"), "no-node: /app has no values below it"},
 		{snapshotOf(t, "/", "zookeeper/config", "a"), "no-node: / has no values below it"},
 		{hidden, "no-auth: you may not read /app/db"},
 		{&curlew.Snapshot{State: "refused", Err: curlew.ErrUnauthenticated}, "unauthenticated: "},

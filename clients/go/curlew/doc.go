@@ -13,6 +13,7 @@
 //	work(leader.Context(), leader) // the context ends with the lock
 //
 // Goroutines can share a client, and all that it returns. The file example_test.go has examples.
+// The package curlewtest gives each of your tests an empty node.
 //
 // # Settings
 //

@@ -18,6 +18,7 @@ type Error struct {
 	//	bad-arguments  a setting or argument is wrong; nothing was sent
 	//	bad-proxy      a proxy drops the header Accept or Curlew-Stat
 	//	too-large      a watch or a list of children would take more than 1 GiB
+	//	wrong-value    a value does not fit the type that [Snapshot.Decode] has got
 	//	closed         the client or watch is closed
 	Type string
 	// Message is for people. Its text may change.
@@ -45,6 +46,7 @@ var (
 	ErrPreconditionFailed = error(&Error{Type: "precondition-failed", Message: "the znode does not have this mzxid"})
 	ErrUnauthenticated    = error(&Error{Type: "unauthenticated", Message: "the token is missing, wrong or expired"})
 	ErrNoAuth             = error(&Error{Type: "no-auth", Message: "the user lacks the permission"})
+	ErrWrongValue         = error(&Error{Type: "wrong-value", Message: "a value does not fit its Go type"})
 )
 
 // Error returns the type and the message, and says if a write may have been applied.

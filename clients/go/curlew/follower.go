@@ -203,6 +203,7 @@ func (f *follower) logDenied(paths []string) {
 		return path == f.path || f.subtree != nil && slices.Contains(f.subtree.denied, path)
 	})
 	if len(added) > 0 {
-		f.nodes.warn("%s: the watch leaves out what you may not read, at and below %s", f.path, strings.Join(added, ", "))
+		f.nodes.warn("%s: the watch leaves out what you may not read, at and below %s",
+			f.path, strings.Join(added, ", "))
 	}
 }

@@ -7,6 +7,7 @@ package curlew
 
 import (
 	"hash/maphash"
+	"iter"
 	"strings"
 )
 
@@ -35,7 +36,11 @@ func (b *branch[V]) get(key string) (value V, exists bool) {
 	return value, false
 }
 
-// each visits the values in the order of their keys, until visit returns false.
+// values yields them in the order of their keys.
+func (b *branch[V]) values() iter.Seq[V] {
+	return func(yield func(V) bool) { b.each(yield) }
+}
+
 func (b *branch[V]) each(visit func(V) bool) bool {
 	return b == nil || b.left.each(visit) && visit(b.value) && b.right.each(visit)
 }
