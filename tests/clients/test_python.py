@@ -29,7 +29,7 @@ from harness.node import SOURCE, Daemon, environment
 from harness.pace import leisure, patience
 from harness.wait import wait_until
 from .entries import NEVER_S, entries
-from .network import anything, problem, renewal, watching
+from .network import anything, problem, read, renewal, watching
 
 pytestmark = pytest.mark.real_time
 
@@ -321,6 +321,14 @@ def test_the_calls_of_the_program_leave_the_connection_of_a_lease_alone(client, 
         client.get(top)
     last_methods = [connection.current.method for connection in network.relays[0].connections]
     assert sorted(last_methods) == ['DELETE', 'GET', 'POST']
+
+
+def test_a_value_travels_as_its_bytes(client, network, top):
+    for value in b'', b'\xff\0\r\n', '\ufeffé'.encode(), b'{"data": 1}', bytes(range(256)) * 3900:
+        assert client.put(top, value) == client.get(top)
+        assert network.seen(read)[-1].reply.endswith(b'\r\n\r\n' + value)
+    client.request('POST', '/v1/multi', {'ops': [{'op': 'create', 'path': top + '/null', 'data': None}]})
+    assert client.get(top + '/null').data == b''
 
 
 def test_a_large_value_gets_the_refusal_of_the_node(trio, top):
