@@ -29,7 +29,7 @@ from harness.node import SOURCE, Daemon, environment
 from harness.pace import leisure, patience
 from harness.wait import wait_until
 from .entries import NEVER_S, entries
-from .network import anything, problem, read, renewal, watching
+from .network import anything, locking, problem, read, renewal, watching
 
 pytestmark = pytest.mark.real_time
 
@@ -84,6 +84,16 @@ def test_a_block_frees_its_lease_and_raises_only_after_a_loss(client, api, top):
     assert failure(lose).type == 'lock-lost'
     with pytest.raises(KeyError):
         lose(KeyError())
+
+
+@pytest.mark.parametrize('timeout, took, renewals', [(600, 2.4, 0), (600, 2.5, 1), (8, 1.9, 0), (8, 2, 1)])
+def test_only_a_lock_that_is_granted_late_begins_with_a_renewal(network, top, monkeypatch, timeout, took, renewals):
+    began = math.floor(curlew._process.now())
+    monkeypatch.setattr(curlew._entry, 'now', lambda: began + took * len(network.seen(locking)))
+    with curlew.Client(network.urls, token=ROOT_TOKEN, timeout=timeout) as client, client.lock(top) as lock:
+        assert min(len(network.seen(renewal)), 1) == renewals
+        if not renewals:
+            assert (lock._entry._renew_at, lock._entry._deadline) == (began + timeout / 4, began + 0.9 * timeout)
 
 
 def test_the_block_of_a_lost_lease_does_not_wait_for_its_removal(client, network, api, top):
@@ -311,16 +321,16 @@ def test_a_renewal_needs_no_new_thread(client, top, monkeypatch):
         raise RuntimeError("can't start new thread")
 
     monkeypatch.setattr(curlew._renewal, 'spawn', refuse)
-    with client.lock(top, wait=0) as lock:
-        assert lock.held
+    with client.session() as session:
+        assert session.held
 
 
 def test_the_calls_of_the_program_leave_the_connection_of_a_lease_alone(client, network, top):
-    with client.lock(top) as lock:
-        lock.put(top + '/a', '')
+    with client.session() as session:
+        session.put(top + '/a', '')
         client.get(top)
     last_methods = [connection.current.method for connection in network.relays[0].connections]
-    assert sorted(last_methods) == ['DELETE', 'GET', 'POST']
+    assert sorted(last_methods) == ['DELETE', 'GET', 'GET']  # the third is the stream
 
 
 def test_a_value_travels_as_its_bytes(client, network, top):
