@@ -124,6 +124,19 @@ async def test_a_burst_takes_few_threads_and_holds_up_no_lease(client, network, 
 
 
 @in_loop
+async def test_a_call_takes_an_idle_thread(monkeypatch, threads):
+    monkeypatch.setattr(curlew._bridge, 'LINGER_SECONDS', NEVER_S)
+    queue, used = curlew._bridge.Queue(), set()
+    for _ in range(3):
+        used.add(await queue.call(threading.current_thread))
+        await until(lambda: queue._idle, 'the idle thread')
+    assert len(used) == 1
+    with queue.changed:
+        queue.changed.notify()
+    await until(lambda: not threads(), 'the end of the thread')
+
+
+@in_loop
 async def test_a_burst_of_locks_lets_other_tasks_run(direct, top, threads):
     locks = asyncio.gather(*(direct.lock(f'{top}/{number}') for number in range(20)))
     while not threads():

@@ -9,16 +9,19 @@ import collections
 import concurrent.futures
 import contextlib
 import contextvars
+import functools
 import math
 import weakref
 from typing import Any, Callable, Generic, TypeVar
 
 from ._errors import Unavailable
 from ._nodes import CALLS_AT_ONCE, time_in_queue
-from ._process import T, Closable, Monitor, now, spawn
+from ._process import T, Closable, Monitor, is_before_raw_fork, now, spawn
 from ._stop import Stop
 
 C = TypeVar("C", bound=Closable)
+
+LINGER_SECONDS = 0.02  # an idle thread waits for the next call, because its start costs as much as a call
 
 _starts: weakref.WeakValueDictionary[asyncio.AbstractEventLoop, asyncio.Lock] = weakref.WeakValueDictionary()
 
@@ -54,7 +57,7 @@ class Job(Generic[T]):
 
 
 class Queue(Monitor):
-    """Runs calls a few at a time (rule 11). Its threads end when it is empty."""
+    """Runs calls a few at a time (rule 11). Its threads end soon after it is empty."""
 
     def __init__(self) -> None:
         self._forked()
@@ -63,27 +66,32 @@ class Queue(Monitor):
     def _forked(self) -> None:
         super()._forked()
         self._jobs: collections.deque[Job[Any]] = collections.deque()
-        self._threads = 0
+        self._threads = self._idle = 0
         self._answered_at = -math.inf
 
     async def call(self, function: Callable[[], T]) -> T:
         job = Job(function)
         with self.changed:
-            if self._threads < CALLS_AT_ONCE:
-                spawn("call", self._work)
+            if len(self._jobs) >= self._idle and self._threads < CALLS_AT_ONCE:
+                spawn("call", functools.partial(self._work, 0 if is_before_raw_fork() else LINGER_SECONDS))
                 self._threads += 1
             self._jobs.append(job)
+            self._changed.notify()
         return await job.result()
 
-    def _work(self) -> None:
-        while job := self._take():
+    def _work(self, linger: float) -> None:
+        while job := self._take(linger):
             job.context.run(time_in_queue.set, now() - max(job.made_at, self._answered_at))
             job.run()
             if not isinstance(job.future.exception(), Unavailable):
                 self._answered_at = now()
 
-    def _take(self) -> Job[Any] | None:
+    def _take(self, linger: float) -> Job[Any] | None:
         with self.changed:
+            if not self._jobs:
+                self._idle += 1
+                self._changed.wait(linger)
+                self._idle -= 1
             if self._jobs:
                 return self._jobs.popleft()
             self._threads -= 1
