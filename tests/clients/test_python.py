@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import gc
-import http.client
 import itertools
 import math
 import os
@@ -267,13 +266,10 @@ def test_an_interrupt_at_any_step_leaves_no_entry(client, api, top, name, args):
     assert step > 10 and entries(api, top) == []
 
 
-def test_no_reply_is_left_to_its_finalizer(client, top, monkeypatch):
-    """Python drops a KeyboardInterrupt that arrives in a finalizer."""
-    finalized = []
-    monkeypatch.setattr(http.client.HTTPResponse, '__del__', lambda response: finalized.append(response.closed))
-    assert client.get(top) is None and client.put(top, '')
-    gc.collect()
-    assert finalized.count(True) >= 2
+def test_a_reply_has_no_finalizer_in_python():
+    """Python drops a KeyboardInterrupt that arrives in such a finalizer. That of a reader calls `close`."""
+    assert not hasattr(curlew._reply.Reply, '__del__')
+    assert not {'__del__', 'close', 'closed', 'flush'} & set(vars(curlew._wire._Reader))
 
 
 def test_errors_and_snapshots_can_go_to_another_process(client, top):

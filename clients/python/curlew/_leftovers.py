@@ -77,8 +77,8 @@ class Leftovers(Monitor):
             tour = Tour(nodes, nodes.timeout)
             exchange = Exchange(Wire(tour.address), nodes.token)
             try:
-                with on_stop(exchange.wire.abort), exchange.send(
-                        subject.stream, nodes.timeout, now() + nodes.timeout, nodes.timeout) as response:
+                with on_stop(exchange.wire.abort):
+                    response = exchange.send(subject.stream, nodes.timeout, now() + nodes.timeout, nodes.timeout)
                     named = subject.id_in(response)
             except FAILURES as error:
                 if not is_refusal(error):

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import dataclasses
-import http.client
 from typing import Mapping
 
 from ._errors import Error, make_error
 from ._exchange import Request
+from ._reply import Reply
 
 
 @dataclasses.dataclass
@@ -35,7 +35,7 @@ class Subject:
         """Returns the request that renews, checks or removes the entry with this id."""
         return Request(method, self.target + named, None, self.headers, for_lease=True)
 
-    def id_in(self, response: http.client.HTTPResponse) -> str | None:
+    def id_in(self, response: Reply) -> str | None:
         """Returns the id that the reply to a stream names, or None if the entry has ended."""
         if response.status == 204:
             return None
