@@ -13,6 +13,9 @@ import time
 
 import pytest
 
+import curlew
+
+from harness.certificates import make_authority, make_certificate
 from harness.client import Client, expect
 from harness.needs import needs
 from harness.node import SOURCE, Daemon, environment
@@ -25,6 +28,7 @@ from .entries import entries
 UWSGI = 'uwsgi_python3 --http-socket fd://{} --master --module wsgi_app --disable-logging --processes '
 GUNICORN = sys.executable + ' -m gunicorn --bind fd://{} --preload --workers 4 '
 PATHS = [f'/{number}' for number in range(20)]
+VALUES = {'/flag': 'old', '/count': '0', **{path: path for path in PATHS}}
 
 
 @pytest.fixture
@@ -37,20 +41,20 @@ def node(tmp_path):
 @pytest.fixture
 def api(node):
     with contextlib.closing(Client(node.port)) as client:
-        values = {'/flag': 'old', '/count': '0', **{path: path for path in PATHS}}
-        expect(client.multi(*({'op': 'put', 'path': path, 'data': data} for path, data in values.items())), 200)
+        expect(client.multi(*({'op': 'put', 'path': path, 'data': data} for path, data in VALUES.items())), 200)
         yield client
 
 
-def variables(node):
-    return environment(PATH='/usr/bin:/bin', PYTHONPATH=str(SOURCE / 'clients/python'), PYTHONDONTWRITEBYTECODE='1', CURLEW_URL=f'127.0.0.1:{node.port}')
+def variables(node, **more):
+    return environment(PATH='/usr/bin:/bin', PYTHONPATH=str(SOURCE / 'clients/python'), PYTHONDONTWRITEBYTECODE='1',
+                       **{'CURLEW_URL': f'127.0.0.1:{node.port}', **more})
 
 
 class Host:
-    def __init__(self, command, node):
+    def __init__(self, command, node, **more):
         with socket.create_server(('127.0.0.1', 0)) as listener:
             self.address = listener.getsockname()
-            self.process = subprocess.Popen(command.format(listener.fileno()).split(), cwd=HERE / 'hosted', env=variables(node),
+            self.process = subprocess.Popen(command.format(listener.fileno()).split(), cwd=HERE / 'hosted', env=variables(node, **more),
                                             stdin=subprocess.DEVNULL, pass_fds=[listener.fileno()], start_new_session=True)
 
     def ask(self, name, path=''):
@@ -83,6 +87,27 @@ def test_forked_workers_get_their_own_replies_and_a_current_copy(node, api, comm
         api.put('/flag', 'newer')
         wait_until(lambda: host.ask_all('flag', PATHS) == [['live', 'newer']] * 20, what='the change')
         assert sorted(host.ask_all('count', ['/count'] * 20)) == list(range(1, 21))
+    assert 'Traceback' not in capfd.readouterr().err
+
+
+@needs('gevent', 'gunicorn', 'certtool')
+@pytest.mark.parametrize('scheme', ['http', 'https'])
+def test_workers_that_gevent_patches_after_the_fork(tmp_path, monkeypatch, capfd, scheme):
+    make_authority(tls := tmp_path / 'tls')
+    make_certificate(tls, '127.0.0.1')
+    options = ['--tls-certificate', tls / 'node.pem', '--tls-key', tls / 'node.key'] if scheme == 'https' else []
+    with contextlib.ExitStack() as stack:
+        stack.callback((node := Daemon(tmp_path / 'node', *options).start()).stop)
+        url, authority = f'{scheme}://127.0.0.1:{node.port}', str(tls / 'authority.pem')
+        monkeypatch.setenv('CURLEW_AUTHORITY', authority)
+        client = stack.enter_context(curlew.Client(url, timeout=patience(20)))
+        client.transaction({'op': 'put', 'path': path, 'data': data} for path, data in VALUES.items())
+        host = stack.enter_context(Host(GUNICORN + '--workers 1 --worker-class gevent wsgi_app', node, CURLEW_URL=url, CURLEW_AUTHORITY=authority))
+        assert host.ask('flags_in_greenlets') == [['live', 'old']] * 10
+        assert host.ask_all('get', PATHS * 2, at_once=20) == PATHS * 2
+        assert sorted(host.ask_all('count', ['/count'] * 10)) == list(range(1, 11))
+        client.put('/flag', 'new')
+        wait_until(lambda: host.ask('flag') == ['live', 'new'], what='the change')
     assert 'Traceback' not in capfd.readouterr().err
 
 

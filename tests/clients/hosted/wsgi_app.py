@@ -23,6 +23,11 @@ def flag(_):
     return snapshot.state, snapshot.znodes['/flag'].text
 
 
+def flags_in_greenlets(_):
+    import gevent
+    return [greenlet.get() for greenlet in [gevent.spawn(flag, '') for _ in range(10)]]
+
+
 def count(path):
     with client.lock(path + '-lock') as lock:
         return lock.put(path, str(client.get(path).json() + 1)).json()
