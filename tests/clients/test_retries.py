@@ -36,8 +36,8 @@ def test_f2_a_write_whose_reply_is_lost_is_applied_once(connect, network, api, t
 
 def test_f2_a_reply_that_breaks_inside_its_body_is_no_result(connect, network, api, top):
     client = connect()
-    faults = [network.inject(kind, cut=rb'"stat"') for kind in (write, read)]
-    assert client.create(top, 'a') == client.get(top)
+    faults = [network.inject(write, cut=rb'"stat"'), network.inject(read, cut=b'first half')]
+    assert client.create(top, 'first half, second half') == client.get(top)
     assert all(fault.hit for fault in faults)
 
 
