@@ -120,3 +120,18 @@ def test_stream_holder_outlasts_an_outage_of_nearly_half_its_timeout(make_cluste
         cluster.wait(lambda: (reply := follower.ask('DELETE', f'{LOCK}?token={token}')) and reply.status < 300, 'the lock is freed')
         assert holder.end() != 'cut'
     cluster.check_logs()
+
+
+def test_an_entry_that_has_waited_gets_a_new_confirmation(make_cluster):
+    """That of its creation would run out just after the grant, and the node would cut the stream."""
+    node, timeout_s = make_cluster(3).start().leader(), leisure(3)
+    with take(node, LOCK) as holder:
+        first = holder.token()
+        with take(node, LOCK, f'timeout={timeout_s * 1000:.0f}ms&passive') as waiter:
+            time.sleep(0.6 * timeout_s)
+            assert node.ask('DELETE', f'{LOCK}?token={first}').status == 204
+            token = waiter.token()
+            assert node.ask('PUT', f'{LOCK}?token={token}', b'').status == 200
+            time.sleep(0.1 * timeout_s)
+            assert node.ask('DELETE', f'{LOCK}?token={token}').status == 204
+            assert waiter.end() != 'cut'

@@ -11,6 +11,8 @@ struct entry_settings {
     uint32_t timeout_ms;            // the session's timeout once the entry holds the lock
     uint32_t grace_ms;
     uint64_t give_up_ns; // when to stop waiting, in clock_monotonic_ns; UINT64_MAX: never
+    // When this request submitted the entry's creation; 0 if an earlier request has created it.
+    uint64_t submitted_ns;
     // The client has reconnected, and its earlier stream may have granted it the lock.
     bool reconnected;
     bool can_move; // the client has an Idempotency-Key, so it can reconnect to any node
