@@ -18,7 +18,7 @@ type Error struct {
 	//	bad-arguments  a setting or argument is wrong; nothing was sent
 	//	bad-proxy      a proxy drops the header Accept or Curlew-Stat
 	//	too-large      a watch or a list of children would take more than 1 GiB
-	//	wrong-value    a value does not fit the type that [Snapshot.Decode] has got
+	//	wrong-value    a value does not fit its field in [Snapshot.Decode]
 	//	closed         the client or watch is closed
 	Type string
 	// Message is for people. Its text may change.

@@ -107,13 +107,18 @@ func TestMembersAreTheEphemeralChildrenAndEntries(t *testing.T) {
 	}
 }
 
-func TestZnodesAreAnObjectInJSON(t *testing.T) {
+func TestZnodesAreLikeAMapInJSONAndInPrint(t *testing.T) {
 	watch, commit := copyOnly()
 	commit(change{Path: "/b", Data: []byte("a")}, change{Path: "/a"})
 	znodes := watch.Snapshot().Znodes
 	got, err := json.Marshal(znodes)
 	if want, _ := json.Marshal(maps.Collect(znodes.All())); err != nil || string(got) != string(want) {
 		t.Error(string(got), err)
+	}
+	var read Znodes
+	succeeds(t, json.Unmarshal(got, &read))
+	if !read.root.equals(znodes.root, copied.equals) || read.Len() != 2 || !strings.HasPrefix(fmt.Sprint(read), "map[/a:{/a") {
+		t.Error(read)
 	}
 }
 
