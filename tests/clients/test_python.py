@@ -88,7 +88,7 @@ def test_a_block_frees_its_lease_and_raises_only_after_a_loss(client, api, top):
 @pytest.mark.parametrize('timeout, took, renewals', [(600, 2.4, 0), (600, 2.5, 1), (8, 1.9, 0), (8, 2, 1)])
 def test_only_a_lock_that_is_granted_late_begins_with_a_renewal(network, top, monkeypatch, timeout, took, renewals):
     began = math.floor(curlew._process.now())
-    monkeypatch.setattr(curlew._entry, 'now', lambda: began + took * len(network.seen(locking)))
+    monkeypatch.setattr(curlew._entry, 'now', lambda: began + took * bool(network.seen(locking)))
     with curlew.Client(network.urls, token=ROOT_TOKEN, timeout=timeout) as client, client.lock(top) as lock:
         assert min(len(network.seen(renewal)), 1) == renewals
         if not renewals:
