@@ -256,12 +256,12 @@ class Wire:
         if method == 'HEAD' or status < 200 or status in (204, 304):
             return b''
         if 'Transfer-Encoding' in headers:
-            body = b''
+            body = bytearray()
             while size := int(self._line().split(b';')[0], 16):
                 body += self._take(size)
                 self._line()
             self._line()
-            return body
+            return bytes(body)
         if 'Content-Length' in headers:
             return self._take(int(headers['Content-Length']))
         while self._more():
