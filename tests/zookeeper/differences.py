@@ -46,11 +46,19 @@ def lacks_the_stat(requests, theirs, ours):
     return any(name == 'multi' and has('create2')(rest[0], theirs, ours) for name, *rest in requests) and plain(theirs) == plain(ours)
 
 
-def has_a_null_list(requests, theirs, ours):
-    """Both refuse the transaction: ZooKeeper as a whole, Curlew with a result for each operation."""
+def apart_from_null_lists(requests, theirs, ours):
+    """Returns their answers, with ours for each transaction that both refuse for a null access list. ZooKeeper refuses it
+    as a whole, and Curlew with a result for each operation."""
     operations = [operation for name, *rest in requests if name == 'multi' for operation in rest[0]]
-    return (any(name.startswith('create') and rest[2] is None for name, *rest in operations) and len(theirs) == len(ours) and
-            all(their == our or (their.endswith(': -5') and ': ok error ' in our) for their, our in zip(theirs, ours)))
+    if not any(name.startswith('create') and rest[2] is None for name, *rest in operations):
+        return theirs
+    replies = (our for our in ours if ': event ' not in our)
+    pairs = [(their, '' if ': event ' in their else next(replies, '')) for their in theirs]
+    return [our if their.endswith(': -5') and ': ok error ' in our else their for their, our in pairs]
+
+
+def has_a_null_list(requests, theirs, ours):
+    return apart_from_null_lists(requests, theirs, ours) == ours
 
 
 def shows_the_unreadable(requests, theirs, ours):
@@ -60,8 +68,8 @@ def shows_the_unreadable(requests, theirs, ours):
 def reports_the_unreadable(requests, theirs, ours):
     """ZooKeeper sends extra events about existing znodes. Scripts for 3.8 have hardly any unreadable znodes, so they
     still check these events."""
-    rest = iter(theirs)
-    return (any(request[0].startswith('setWatches') for request in requests) and all(answer in rest for answer in ours) and
+    rest = iter(theirs := apart_from_null_lists(requests, theirs, ours))
+    return (any(request[0].startswith('setWatches') for request in requests) and theirs != ours and all(answer in rest for answer in ours) and
             all(re.search(': event (created|changed|children) ', answer) for answer in Counter(theirs) - Counter(ours)))
 
 
